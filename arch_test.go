@@ -82,7 +82,7 @@ var importTable = map[string][]string{
 // A test package (scim/scimtest, oidc/oidctest, …) is imported only by tests, by other test packages, and by the development mode.
 // Like the black-box suites under test, it may itself import what it needs, where it has no row above.
 func isTestPackage(pkg string) bool {
-	return strings.HasSuffix(path.Base(pkg), "test") || within(pkg, "test")
+	return strings.HasSuffix(path.Base(pkg), "test") || isWithin(pkg, "test")
 }
 
 const developmentMode = "cmd/domicile/dev"
@@ -169,9 +169,9 @@ func TestArchitecture(t *testing.T) {
 	h := codebase{T: t, fset: token.NewFileSet()}
 	h.parse()
 	for name, rule := range map[string]func(codebase){
-		"rows": codebase.rows, "imports": codebase.imports, "libraries": codebase.libraries, "determinism": codebase.determinism, "map order": codebase.mapRanges,
-		"package comments": codebase.packageComments, "sizes": codebase.sizes, "no init, no skip": codebase.bannedFunctions,
-		"texts": codebase.texts,
+		"rows": codebase.checkTables, "imports": codebase.checkImports, "libraries": codebase.checkLibraries, "determinism": codebase.checkDeterminism, "map order": codebase.checkMapRanges,
+		"package comments": codebase.checkPackageComments, "sizes": codebase.checkSizes, "no init, no skip": codebase.checkBannedFunctions,
+		"texts": codebase.checkMachineSpecificStrings,
 	} {
 		t.Run(name, func(t *testing.T) { rule(codebase{t, h.fset, h.files}) })
 	}
@@ -226,27 +226,27 @@ func (h *codebase) parse() {
 }
 
 // fault reports a broken rule at a place.
-func (h codebase) fault(at ast.Node, format string, args ...any) {
+func (h codebase) errorAt(node ast.Node, format string, args ...any) {
 	h.Helper()
-	position := h.fset.Position(at.Pos())
+	position := h.fset.Position(node.Pos())
 	h.Errorf("%s:%d: %s", position.Filename, position.Line, fmt.Sprintf(format, args...))
 }
 
 // matches reports whether a package is in a list of packages and patterns.
 func matches(pkg string, patterns []string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		below, wild := strings.CutSuffix(pattern, "/...")
-		return pattern == everything || pattern == pkg || wild && strings.HasPrefix(pkg, below+"/")
+		parent, wild := strings.CutSuffix(pattern, "/...")
+		return pattern == everything || pattern == pkg || wild && strings.HasPrefix(pkg, parent+"/")
 	})
 }
 
 // within reports whether an import path is a package or something below it, major versions included.
-func within(imported, name string) bool {
+func isWithin(imported, name string) bool {
 	return imported == name || strings.HasPrefix(imported, name+"/")
 }
 
 // row returns what a package may import; a package without a row takes the one above, a test package without a row everything.
-func row(pkg string) ([]string, bool) {
+func allowedImports(pkg string) ([]string, bool) {
 	if _, ok := importTable[pkg]; !ok && isTestPackage(pkg) {
 		return []string{everything}, true
 	}
@@ -258,13 +258,13 @@ func row(pkg string) ([]string, bool) {
 	return nil, false
 }
 
-func imported(spec *ast.ImportSpec) string {
+func importPath(spec *ast.ImportSpec) string {
 	name, _ := strconv.Unquote(spec.Path.Value)
 	return name
 }
 
 // rows checks that the tables name packages that are there: the rule of another one protects nothing.
-func (h codebase) rows() {
+func (h codebase) checkTables() {
 	named := append(slices.Collect(maps.Keys(importTable)), slices.Collect(maps.Keys(deterministic))...)
 	for _, allowed := range importTable {
 		named = append(named, allowed...)
@@ -274,23 +274,23 @@ func (h codebase) rows() {
 	}
 	slices.Sort(named)
 	for _, name := range slices.Compact(named) {
-		there := func(f source) bool { return matches(f.pkg, []string{name, name + "/..."}) }
-		if !slices.ContainsFunc(h.files, there) {
+		inPackage := func(f source) bool { return matches(f.pkg, []string{name, name + "/..."}) }
+		if !slices.ContainsFunc(h.files, inPackage) {
 			h.Errorf("a table names %s, where no package is", name)
 		}
 	}
 }
 
 // imports checks the import table.
-func (h codebase) imports() {
+func (h codebase) checkImports() {
 	for _, f := range h.files {
-		allowed, known := row(f.pkg)
+		allowed, known := allowedImports(f.pkg)
 		if !known && !f.test {
-			h.fault(f.tree.Name, "package %s has no row in the import table: give it one, and a word in ARCHITECTURE.md", f.pkg)
+			h.errorAt(f.tree.Name, "package %s has no row in the import table: give it one, and a word in ARCHITECTURE.md", f.pkg)
 			continue
 		}
 		for _, spec := range f.tree.Imports {
-			target, ours := strings.CutPrefix(imported(spec), module+"/")
+			target, ours := strings.CutPrefix(importPath(spec), module+"/")
 			if !ours || target == f.pkg {
 				continue
 			}
@@ -298,26 +298,26 @@ func (h codebase) imports() {
 				continue
 			}
 			if isTestPackage(target) && !isTestPackage(f.pkg) && f.pkg != developmentMode {
-				h.fault(spec, "%s imports %s: test packages are for tests and the development mode", f.pkg, target)
+				h.errorAt(spec, "%s imports %s: test packages are for tests and the development mode", f.pkg, target)
 			}
 			if !matches(target, allowed) {
-				h.fault(spec, "%s must not import %s: not in the import table", f.pkg, target)
+				h.errorAt(spec, "%s must not import %s: not in the import table", f.pkg, target)
 			}
 		}
 	}
 }
 
 // libraries checks that each library stays in its packages.
-func (h codebase) libraries() {
+func (h codebase) checkLibraries() {
 	for _, f := range h.files {
 		if f.test || isTestPackage(f.pkg) {
 			continue
 		}
 		for _, spec := range f.tree.Imports {
 			for _, library := range libraries {
-				if within(imported(spec), library.name) && !matches(f.pkg, library.packages) {
-					h.fault(spec, "%s must not import %s, which lives in %s: %s",
-						f.pkg, imported(spec), strings.Join(append(library.packages, "tests"), ", "), library.reason)
+				if isWithin(importPath(spec), library.name) && !matches(f.pkg, library.packages) {
+					h.errorAt(spec, "%s must not import %s, which lives in %s: %s",
+						f.pkg, importPath(spec), strings.Join(append(library.packages, "tests"), ", "), library.reason)
 				}
 			}
 		}
@@ -325,7 +325,7 @@ func (h codebase) libraries() {
 }
 
 // determinism checks invariant 2 by what can be seen without types: imports, clocks, goroutines and floats.
-func (h codebase) determinism() {
+func (h codebase) checkDeterminism() {
 	for _, f := range h.files {
 		allowed, ok := deterministic[f.pkg]
 		if !ok || f.test {
@@ -333,30 +333,30 @@ func (h codebase) determinism() {
 		}
 		clock := ""
 		for _, spec := range f.tree.Imports {
-			name := imported(spec)
+			name := importPath(spec)
 			if name == "time" {
 				clock = "time"
 				if spec.Name != nil {
 					clock = spec.Name.Name
 				}
 			}
-			h.purity(spec, f.pkg, name, allowed)
+			h.checkPureImport(spec, f.pkg, name, allowed)
 		}
 		ast.Inspect(f.tree, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.GoStmt:
-				h.fault(n, "%s starts a goroutine: two ledgers fed the same log must be equal", f.pkg)
+				h.errorAt(n, "%s starts a goroutine: two ledgers fed the same log must be equal", f.pkg)
 			case *ast.SelectorExpr:
 				if x, ok := n.X.(*ast.Ident); ok && clock != "" && x.Name == clock && slices.Contains(clockCalls, n.Sel.Name) {
-					h.fault(n, "%s reads a clock: time is stamped by the leader", f.pkg)
+					h.errorAt(n, "%s reads a clock: time is stamped by the leader", f.pkg)
 				}
 			case *ast.Ident:
 				if n.Name == "float32" || n.Name == "float64" {
-					h.fault(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
+					h.errorAt(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
 				}
 			case *ast.BasicLit:
 				if n.Kind == token.FLOAT {
-					h.fault(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
+					h.errorAt(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
 				}
 			}
 			return true
@@ -364,23 +364,23 @@ func (h codebase) determinism() {
 	}
 }
 
-func (h codebase) purity(spec *ast.ImportSpec, pkg, name string, allowed []string) {
-	if slices.Contains(purePackages, name) || within(name, module) {
+func (h codebase) checkPureImport(spec *ast.ImportSpec, pkg, name string, allowed []string) {
+	if slices.Contains(purePackages, name) || isWithin(name, module) {
 		return
 	}
-	if slices.ContainsFunc(impure, func(p string) bool { return within(name, p) }) {
-		h.fault(spec, "%s must not import %s: deterministic packages do no I/O and draw no randomness", pkg, name)
+	if slices.ContainsFunc(impure, func(p string) bool { return isWithin(name, p) }) {
+		h.errorAt(spec, "%s must not import %s: deterministic packages do no I/O and draw no randomness", pkg, name)
 	}
 	thirdParty := strings.Contains(strings.Split(name, "/")[0], ".")
-	if thirdParty && !slices.ContainsFunc(allowed, func(p string) bool { return within(name, p) }) {
-		h.fault(spec, "%s must not import %s: a library's change could change what the ledger computes", pkg, name)
+	if thirdParty && !slices.ContainsFunc(allowed, func(p string) bool { return isWithin(name, p) }) {
+		h.errorAt(spec, "%s must not import %s: a library's change could change what the ledger computes", pkg, name)
 	}
 }
 
-// mapRanges finds ranges over maps in deterministic packages. The packages are type-checked without the libraries, which gives
+// checkMapRanges finds ranges over maps in deterministic packages. The packages are type-checked without the libraries, which gives
 // the types of everything that this module declares itself.
-func (h codebase) mapRanges() {
-	checker := lenient{codebase: h, done: make(map[string]*types.Package), info: &types.Info{Types: make(map[ast.Expr]types.TypeAndValue)}}
+func (h codebase) checkMapRanges() {
+	checker := lenientImporter{codebase: h, done: make(map[string]*types.Package), info: &types.Info{Types: make(map[ast.Expr]types.TypeAndValue)}}
 	for _, pkg := range slices.Sorted(maps.Keys(deterministic)) {
 		if _, err := checker.Import(module + "/" + pkg); err != nil {
 			h.Error(err)
@@ -393,7 +393,7 @@ func (h codebase) mapRanges() {
 		lines := bytes.Split(f.text, []byte("\n"))
 		report := func(n ast.Node) {
 			if !mapOrder.Match(lines[h.fset.Position(n.Pos()).Line-1]) {
-				h.fault(n, "%s goes over a map: its order differs from run to run; sort, or say `// any order: why`", f.pkg)
+				h.errorAt(n, "%s goes over a map: its order differs from run to run; sort, or say `// any order: why`", f.pkg)
 			}
 		}
 		ast.Inspect(f.tree, func(n ast.Node) bool {
@@ -431,14 +431,14 @@ func isMap(t types.Type) bool {
 }
 
 // lenient type-checks packages of this module and takes every other package for an empty one.
-type lenient struct {
+type lenientImporter struct {
 	codebase codebase
 	done     map[string]*types.Package
 	info     *types.Info
 }
 
 // Import implements types.Importer.
-func (l lenient) Import(name string) (*types.Package, error) {
+func (l lenientImporter) Import(name string) (*types.Package, error) {
 	if p, ok := l.done[name]; ok {
 		return p, nil
 	}
@@ -459,9 +459,9 @@ func (l lenient) Import(name string) (*types.Package, error) {
 	return p, nil
 }
 
-// packageComments wants a doc.go in every package: the package's promise, and what it never does.
-func (h codebase) packageComments() {
-	promised := make(map[string]bool)
+// checkPackageComments wants a doc.go in every package: the package's promise, and what it never does.
+func (h codebase) checkPackageComments() {
+	documented := make(map[string]bool)
 	first := make(map[string]source)
 	for _, f := range h.files {
 		if f.test {
@@ -471,17 +471,17 @@ func (h codebase) packageComments() {
 			first[f.pkg] = f
 		}
 		if path.Base(f.path) == "doc.go" {
-			promised[f.pkg] = h.promise(f)
+			documented[f.pkg] = h.hasPackageComment(f)
 		}
 	}
 	for _, pkg := range slices.Sorted(maps.Keys(first)) {
-		if !promised[pkg] {
-			h.fault(first[pkg].tree.Name, "package %s has no doc.go that says what it promises and what it never does", pkg)
+		if !documented[pkg] {
+			h.errorAt(first[pkg].tree.Name, "package %s has no doc.go that says what it promises and what it never does", pkg)
 		}
 	}
 }
 
-func (h codebase) promise(f source) bool {
+func (h codebase) hasPackageComment(f source) bool {
 	want := "Package " + f.tree.Name.Name + " "
 	if f.tree.Name.Name == "main" {
 		want = "Command "
@@ -489,10 +489,10 @@ func (h codebase) promise(f source) bool {
 	return f.tree.Doc != nil && strings.HasPrefix(f.tree.Doc.Text(), want)
 }
 
-func (h codebase) sizes() {
+func (h codebase) checkSizes() {
 	for _, f := range h.files {
 		if f.lines > maxFileLines {
-			h.fault(f.tree.Name, "%d lines: a file has at most %d; split it by noun", f.lines, maxFileLines)
+			h.errorAt(f.tree.Name, "%d lines: a file has at most %d; split it by noun", f.lines, maxFileLines)
 		}
 		if f.test {
 			continue
@@ -504,25 +504,25 @@ func (h codebase) sizes() {
 			}
 			length := h.fset.Position(function.End()).Line - h.fset.Position(function.Pos()).Line + 1
 			if length > maxFunctionLines {
-				h.fault(function, "%s has %d lines: a function has at most %d", function.Name.Name, length, maxFunctionLines)
+				h.errorAt(function, "%s has %d lines: a function has at most %d", function.Name.Name, length, maxFunctionLines)
 			}
 		}
 	}
 }
 
-// bannedFunctions finds init functions, because wiring is visible in cmd, and skipped tests, because they protect nothing.
-func (h codebase) bannedFunctions() {
+// checkBannedFunctions finds init functions, because wiring is visible in cmd, and skipped tests, because they protect nothing.
+func (h codebase) checkBannedFunctions() {
 	for _, f := range h.files {
 		ast.Inspect(f.tree, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.FuncDecl:
 				if n.Recv == nil && n.Name.Name == "init" {
-					h.fault(n, "init function: wiring happens in cmd, where one can see it")
+					h.errorAt(n, "init function: wiring happens in cmd, where one can see it")
 				}
 			case *ast.CallExpr:
-				if s, ok := n.Fun.(*ast.SelectorExpr); ok && f.test && isTesting(s.X) &&
+				if s, ok := n.Fun.(*ast.SelectorExpr); ok && f.test && isTestingParam(s.X) &&
 					slices.Contains([]string{"Skip", "Skipf", "SkipNow"}, s.Sel.Name) {
-					h.fault(n, "skipped test: a test that does not run protects nothing")
+					h.errorAt(n, "skipped test: a test that does not run protects nothing")
 				}
 			}
 			return true
@@ -530,20 +530,20 @@ func (h codebase) bannedFunctions() {
 	}
 }
 
-func isTesting(x ast.Expr) bool {
+func isTestingParam(x ast.Expr) bool {
 	name, ok := x.(*ast.Ident)
 	return ok && slices.Contains([]string{"t", "b", "f", "tb"}, name.Name)
 }
 
 // places matches what belongs to one machine or one person's setup: hosts of package registries and absolute paths of
 // working copies. It is put together from parts so that it does not match itself.
-var places = regexp.MustCompile(strings.Join([]string{
+var machineSpecific = regexp.MustCompile(strings.Join([]string{
 	`\b(proxy|sum|index)\.golang` + `\.org\b`, `\bgoproxy` + `\.(io|cn)\b`, `\bregistry\.(npmjs|yarnpkg)` + `\.(org|com)\b`,
 	`\b(pypi|files\.pythonhosted|rubygems)` + `\.org\b`, `\b(static\.)?crates` + `\.io\b`, `\brepo1?\.maven` + `\.`,
 	`(^|[\s"'=(:` + "`" + `])/(work|root|home/[a-z]+|Users/[a-z]+)/`,
 }, "|"))
 
-func (h codebase) texts() {
+func (h codebase) checkMachineSpecificStrings() {
 	h.walk(func(name string) {
 		text, err := os.ReadFile(name)
 		if err != nil {
@@ -553,7 +553,7 @@ func (h codebase) texts() {
 			return
 		}
 		for i, line := range bytes.Split(text, []byte("\n")) {
-			if found := places.Find(line); found != nil {
+			if found := machineSpecific.Find(line); found != nil {
 				h.Errorf("%s:%d: %q belongs to one machine, not to the project", name, i+1, strings.TrimSpace(string(found)))
 			}
 		}

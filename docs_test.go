@@ -65,7 +65,7 @@ func hasHeading(page, id string) bool {
 }
 
 // Every reason for which somebody is not signed in is explained.
-func TestDocumentation_reasons(t *testing.T) {
+func TestDocumentation_explainsRefusalReasons(t *testing.T) {
 	reason := regexp.MustCompile(`Reason = "(\w+)"`)
 	for source, page := range map[string]string{"oidc/refusal.go": "docs/refusals.md", "oidc/local/refusal.go": "docs/passkeys.md"} {
 		code, err := os.ReadFile(source)

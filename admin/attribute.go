@@ -15,45 +15,45 @@ import (
 )
 
 // listAttributes says which attributes an organization's people can have, and who gets each. Errors: KindNotFound.
-func (s *Service) listAttributes(ctx context.Context, at api.At, _ api.None) (api.Attributes, error) {
-	view, o, err := s.Read(ctx, at)
+func (s *Service) listAttributes(ctx context.Context, call api.Call, _ api.None) (api.Attributes, error) {
+	view, o, err := s.Read(ctx, call)
 	if err != nil {
 		return api.Attributes{}, err
 	}
 	org, now := o.Record(), directory.Time(s.deps.Now().UnixMicro())
 	recipients := view.Recipients(org.ID)
-	return api.Attributes{Withheld: org.Withheld, Attributes: collections.Map(attributesOf(o), func(name string) api.Attribute {
-		shown := api.Attribute{Name: name, Withheld: directory.Lists(org.Withheld, name), Profile: directory.Lists(directory.ProfileAttributes, name)}
+	return api.Attributes{Withheld: org.Withheld, Attributes: collections.Map(attributeNames(o), func(name string) api.Attribute {
+		attr := api.Attribute{Name: name, Withheld: directory.ListsAttribute(org.Withheld, name), Profile: directory.ListsAttribute(directory.ProfileAttributes, name)}
 		for _, r := range recipients {
-			if directory.Lists(r.Attributes, name) && (r.Expires == 0 || now < r.Expires) {
-				shown.Recipients = append(shown.Recipients, api.Recipient{Kind: r.Kind, Name: r.Name})
+			if directory.ListsAttribute(r.Attributes, name) && (r.Expires == 0 || now < r.Expires) {
+				attr.Recipients = append(attr.Recipients, api.Recipient{Kind: r.Kind, Name: r.Name})
 			}
 		}
-		return shown
+		return attr
 	})}, nil
 }
 
-// attributesOf names the standard attributes, and those of an organization's schemas that are stored.
-func attributesOf(o *state.Organization) []string {
+// attributeNames names the standard attributes, and those of an organization's schemas that are stored.
+func attributeNames(o *state.Organization) []string {
 	names := directory.StandardAttributes()
-	for kept := range o.Schemas() {
-		extension, err := schema.ParseExtension([]byte(kept.Document))
-		if err != nil || kept.Resource != "User" {
+	for stored := range o.Schemas() {
+		extension, err := schema.ParseExtension([]byte(stored.Document))
+		if err != nil || stored.Resource != "User" {
 			continue
 		}
 		for _, a := range extension.Attributes {
 			if a.Stored() {
-				names = append(names, kept.URN+":"+a.Name)
+				names = append(names, stored.URN+":"+a.Name)
 			}
 		}
 	}
 	return names
 }
 
-// withholdable refuses a name that is new on the list and no attribute of the organization: a slip would withhold nothing, in silence.
-func withholdable(o *state.Organization, withheld []string) error {
+// validateWithheld refuses a name that is new on the list and no attribute of the organization: a slip would withhold nothing, in silence.
+func validateWithheld(o *state.Organization, withheld []string) error {
 	for _, name := range withheld {
-		if strings.Contains(name, ":") && !slices.Contains(o.Record().Withheld, name) && !directory.Lists(attributesOf(o), name) {
+		if strings.Contains(name, ":") && !slices.Contains(o.Record().Withheld, name) && !directory.ListsAttribute(attributeNames(o), name) {
 			return directory.Errorf(directory.KindInvalid, "withheld_attributes", "no schema of the organization has the attribute %q", name)
 		}
 	}
@@ -61,16 +61,16 @@ func withholdable(o *state.Organization, withheld []string) error {
 }
 
 // listUserAttributes returns those of a user's attributes that the caller may see. Errors: KindNotFound.
-func (s *Service) listUserAttributes(_ context.Context, at api.At, o *state.Organization, _ api.None) (shown api.UserAttributes, err error) {
-	user, ok := o.User(directory.ResourceID(at.ID))
+func (s *Service) listUserAttributes(_ context.Context, call api.Call, o *state.Organization, _ api.None) (out api.UserAttributes, err error) {
+	user, ok := o.User(directory.ResourceID(call.ID))
 	if !ok {
-		return shown, noUser(directory.ResourceID(at.ID))
+		return out, userNotFound(directory.ResourceID(call.ID))
 	}
 	for name, value := range user.AllAttributes() {
-		withheld := directory.Lists(o.Record().Withheld, name)
-		if at.User != "" || !withheld && disclosure.CanRead(at, name) {
-			shown.Attributes = append(shown.Attributes, api.UserAttribute{Name: name, Value: json.RawMessage(value), Withheld: withheld})
+		withheld := directory.ListsAttribute(o.Record().Withheld, name)
+		if call.User != "" || !withheld && disclosure.CanRead(call, name) {
+			out.Attributes = append(out.Attributes, api.UserAttribute{Name: name, Value: json.RawMessage(value), Withheld: withheld})
 		}
 	}
-	return shown, nil
+	return out, nil
 }

@@ -21,55 +21,55 @@ import (
 
 // listAudit returns a page of an audit log, of an organization's or the region's own, newest first. Rows that are pushed out between two
 // pages are missing. Errors: KindInvalid, KindNotFound.
-func (s *Service) listAudit(ctx context.Context, at api.At, in api.AuditQuery) (api.Audit, error) {
+func (s *Service) listAudit(ctx context.Context, call api.Call, in api.AuditQuery) (api.Audit, error) {
 	size, older, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
 		return api.Audit{}, err
 	}
-	log, all, err := s.auditRows(ctx, at, &in)
+	log, all, err := s.auditRows(ctx, call, &in)
 	if err != nil {
 		return api.Audit{}, err
 	}
 	rest := collections.Filter(all, func(row *directory.AuditRow) bool { return older(row.Seq, row.Ordinal) })
-	rows, next := paging.Take(rest, size, func(row *directory.AuditRow) string { return directory.Pair(row.Seq, row.Ordinal) })
-	return api.Audit{NextPage: next, Oldest: log.oldest, Rows: collections.Map(rows, log.show)}, nil
+	rows, next := paging.Take(rest, size, func(row *directory.AuditRow) string { return directory.FormatPair(row.Seq, row.Ordinal) })
+	return api.Audit{NextPage: next, Oldest: log.oldest, Rows: collections.Map(rows, log.toAPIRow)}, nil
 }
 
 // saveAudit returns all rows that a query is about. Errors: KindInvalid, KindNotFound.
-func (s *Service) saveAudit(ctx context.Context, at api.At, in api.AuditQuery) (api.Download, error) {
-	log, rows, err := s.auditRows(ctx, at, &in)
+func (s *Service) saveAudit(ctx context.Context, call api.Call, in api.AuditQuery) (api.Download, error) {
+	log, rows, err := s.auditRows(ctx, call, &in)
 	if err != nil {
 		return api.Download{}, err
 	}
-	return sheetOf("audit.csv", collections.MapSeq(rows, log.show)), nil
+	return newCSVDownload("audit.csv", collections.MapSeq(rows, log.toAPIRow)), nil
 }
 
 // exportAudit returns a whole log as a file that can be verified. Errors: KindNotFound.
-func (s *Service) exportAudit(ctx context.Context, at api.At, _ api.None) (api.Download, error) {
-	_, newestFirst, err := s.auditRows(ctx, at, new(api.AuditQuery))
+func (s *Service) exportAudit(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
+	_, newestFirst, err := s.auditRows(ctx, call, new(api.AuditQuery))
 	if err != nil {
 		return api.Download{}, err
 	}
 	rows := slices.Collect(newestFirst)
 	slices.Reverse(rows)
-	file, err := auditfile.Write(at.Organization, slices.Values(rows))
+	file, err := auditfile.Write(call.Organization, slices.Values(rows))
 	if err == nil {
 		file, err = s.deps.Operator.Sign(file)
 	}
-	return api.FileOf("audit.jsonl", file), err
+	return api.NewFileDownload("audit.jsonl", file), err
 }
 
 // auditLog is the audit log of an organization, or of the region.
 type auditLog struct {
-	view   *state.View
-	o      *state.Organization // nil: the region's
-	gone   map[string]string   // see teamsGone
-	oldest *time.Time          // row; nil: there is none
+	view         *state.View
+	o            *state.Organization // nil: the region's
+	deletedTeams map[string]string   // see deletedTeamNames
+	oldest       *time.Time          // row; nil: there is none
 }
 
 // auditRows returns the rows that a query is about, newest first.
-func (s *Service) auditRows(ctx context.Context, at api.At, q *api.AuditQuery) (*auditLog, iter.Seq[*directory.AuditRow], error) {
-	then, err := within(q.Period)
+func (s *Service) auditRows(ctx context.Context, call api.Call, q *api.AuditQuery) (*auditLog, iter.Seq[*directory.AuditRow], error) {
+	inPeriod, err := periodFilter(q.Period)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -78,30 +78,30 @@ func (s *Service) auditRows(ctx context.Context, at api.At, q *api.AuditQuery) (
 		return nil, nil, err
 	}
 	log, rows, first := &auditLog{view: view}, view.RegionAudit(), view.RegionAuditFrom(0)
-	if at.Organization != "" {
-		if log.o, err = ledger.FindOrganization(view, at); err != nil {
+	if call.Organization != "" {
+		if log.o, err = ledger.FindOrganization(view, call); err != nil {
 			return nil, nil, err
 		}
-		rows, first, log.gone = log.o.Audit(), log.o.AuditFrom(0), teamsGone(log.o)
+		rows, first, log.deletedTeams = log.o.Audit(), log.o.AuditFrom(0), deletedTeamNames(log.o)
 	}
-	log.oldest = firstOf(first, func(row *directory.AuditRow) directory.Time { return row.At })
-	about := func(*directory.AuditRow) bool { return true }
+	log.oldest = firstRowTime(first, func(row *directory.AuditRow) directory.Time { return row.At })
+	matchesUser := func(*directory.AuditRow) bool { return true }
 	if q.User != "" {
-		about = log.about(q.User, rows)
+		matchesUser = log.userFilter(q.User, rows)
 	}
 	event, search := strings.TrimRight(directory.Fold(strings.TrimSpace(q.Event)), ".*"), directory.Fold(strings.TrimSpace(q.Search))
 	return log, collections.Filter(rows, func(row *directory.AuditRow) bool {
-		return then(row.At) && (event == "" || row.Event == event || strings.HasPrefix(row.Event, event+".")) && about(row) &&
-			(search == "" || log.says(row, search))
+		return inPeriod(row.At) && (event == "" || row.Event == event || strings.HasPrefix(row.Event, event+".")) && matchesUser(row) &&
+			(search == "" || log.rowContains(row, search))
 	}), nil
 }
 
-// about returns the test for what somebody did, or what was done to them.
-func (l *auditLog) about(asked string, rows iter.Seq[*directory.AuditRow]) func(*directory.AuditRow) bool {
+// userFilter returns the test for what somebody did, or what was done to them.
+func (l *auditLog) userFilter(query string, rows iter.Seq[*directory.AuditRow]) func(*directory.AuditRow) bool {
 	if l.o == nil { // who acts on the region has no name but the ledger's
-		return func(row *directory.AuditRow) bool { return row.Actor == asked || row.Subject == asked }
+		return func(row *directory.AuditRow) bool { return row.Actor == query || row.Subject == query }
 	}
-	either := func(row *directory.AuditRow, is func(directory.ResourceID, ...string) bool) bool {
+	matchesActorOrSubject := func(row *directory.AuditRow, match func(directory.ResourceID, ...string) bool) bool {
 		_, actor, _ := strings.Cut(row.Actor, ":")
 		names := []string{row.Subject}
 		for _, c := range row.Changes {
@@ -109,49 +109,49 @@ func (l *auditLog) about(asked string, rows iter.Seq[*directory.AuditRow]) func(
 				names = append(names, c.Old, c.New)
 			}
 		}
-		return is(directory.ResourceID(actor), actor) || is(directory.ResourceID(row.Subject), names...)
+		return match(directory.ResourceID(actor), actor) || match(directory.ResourceID(row.Subject), names...)
 	}
-	exactly, alike := personCalled(l.o, asked), personCalled(l.o, asked)
-	return collections.ExactOrSimilar(rows, func(row *directory.AuditRow) bool { return either(row, exactly.is) },
-		func(row *directory.AuditRow) bool { return either(row, alike.may) })
+	exact, partial := newUserMatcher(l.o, query), newUserMatcher(l.o, query)
+	return collections.ExactOrSimilar(rows, func(row *directory.AuditRow) bool { return matchesActorOrSubject(row, exact.matchesExactly) },
+		func(row *directory.AuditRow) bool { return matchesActorOrSubject(row, partial.matchesPartially) })
 }
 
-// says reports whether a row has a folded text in any name, address or value, or in what was changed.
-func (l *auditLog) says(row *directory.AuditRow, key string) bool {
-	texts := []string{row.Actor, row.Event, row.Subject, row.Detail, string(row.Organization)}
+// rowContains reports whether a row has a folded text in any name, address or value, or in what was changed.
+func (l *auditLog) rowContains(row *directory.AuditRow, key string) bool {
+	values := []string{row.Actor, row.Event, row.Subject, row.Detail, string(row.Organization)}
 	for _, c := range row.Changes {
-		texts = append(texts, c.Field, c.Old, c.New)
+		values = append(values, c.Field, c.Old, c.New)
 	}
-	for _, m := range l.mentions(row) {
-		texts = append(texts, m.Name)
+	for _, m := range l.resolveMentions(row) {
+		values = append(values, m.Name)
 	}
-	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(directory.Fold(text), key) })
+	return slices.ContainsFunc(values, func(text string) bool { return strings.Contains(directory.Fold(text), key) })
 }
 
-func (l *auditLog) show(row *directory.AuditRow) api.AuditRow {
-	shown := api.AuditRow{
-		ID: directory.Pair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Subject: row.Subject, Detail: row.Detail,
-		Organization: string(row.Organization), Mentions: l.mentions(row),
+func (l *auditLog) toAPIRow(row *directory.AuditRow) api.AuditRow {
+	out := api.AuditRow{
+		ID: directory.FormatPair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Subject: row.Subject, Detail: row.Detail,
+		Organization: string(row.Organization), Mentions: l.resolveMentions(row),
 	}
 	for _, c := range row.Changes {
-		shown.Changes = append(shown.Changes, api.AuditChange{Field: c.Field, Old: c.Old, New: c.New})
+		out.Changes = append(out.Changes, api.AuditChange{Field: c.Field, Old: c.Old, New: c.New})
 	}
 	_, actor, _ := strings.Cut(row.Actor, ":")
-	for _, m := range shown.Mentions {
+	for _, m := range out.Mentions {
 		if m.ID == actor {
-			shown.ActorName = m.Name
+			out.ActorName = m.Name
 		}
 		if m.ID == row.Subject {
-			shown.SubjectName = m.Name
+			out.SubjectName = m.Name
 		}
 	}
-	return shown
+	return out
 }
 
-// mentions finds what the ids in a row stand for.
-func (l *auditLog) mentions(row *directory.AuditRow) []api.Mention {
+// resolveMentions finds what the ids in a row stand for.
+func (l *auditLog) resolveMentions(row *directory.AuditRow) []api.Mention {
 	if l.o != nil {
-		return mentionsIn(l.view, l.o, row, l.gone)
+		return resolveOrganizationMentions(l.view, l.o, row, l.deletedTeams)
 	}
 	mentions := []api.Mention{}
 	_, actor, _ := strings.Cut(row.Actor, ":")
@@ -169,36 +169,36 @@ func (l *auditLog) mentions(row *directory.AuditRow) []api.Mention {
 	return mentions
 }
 
-// teamsGone returns the last names of deleted teams, by their ids, as far as the log has them.
-func teamsGone(o *state.Organization) map[string]string {
-	gone := make(map[string]string)
+// deletedTeamNames returns the last names of deleted teams, by their ids, as far as the log has them.
+func deletedTeamNames(o *state.Organization) map[string]string {
+	names := make(map[string]string)
 	for row := range o.Audit() {
 		if row.Event == "team.deleted" {
-			gone[row.Subject] = row.Detail
+			names[row.Subject] = row.Detail
 		}
 	}
-	return gone
+	return names
 }
 
-// mentionsIn finds what the ids in a row stand for.
-func mentionsIn(view *state.View, o *state.Organization, row *directory.AuditRow, gone map[string]string) []api.Mention {
+// resolveOrganizationMentions finds what the ids in a row stand for.
+func resolveOrganizationMentions(view *state.View, o *state.Organization, row *directory.AuditRow, deletedTeams map[string]string) []api.Mention {
 	mentions := []api.Mention{}
 	if seq, err := strconv.ParseUint(row.Subject, 10, 64); err == nil && strings.HasPrefix(row.Event, "loss.") {
 		if _, ok := o.Loss(seq); ok {
 			mentions = append(mentions, api.Mention{ID: row.Subject, Kind: "loss"})
 		}
 	}
-	texts := []string{row.Actor, row.Subject, row.Detail}
+	values := []string{row.Actor, row.Subject, row.Detail}
 	for _, change := range row.Changes {
 		if change.Field == "key_created_by" {
-			texts = append(texts, change.New)
+			values = append(values, change.New)
 		}
 	}
-	for _, text := range texts {
+	for _, text := range values {
 		for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,:", r) }) {
-			if kind, name := nameOf(view, o, word); kind != "" {
+			if kind, name := describeID(view, o, word); kind != "" {
 				mentions = append(mentions, api.Mention{ID: word, Kind: kind, Name: name})
-			} else if name, ok := gone[word]; ok {
+			} else if name, ok := deletedTeams[word]; ok {
 				mentions = append(mentions, api.Mention{ID: word, Kind: "deleted_team", Name: name})
 			}
 		}
@@ -206,8 +206,8 @@ func mentionsIn(view *state.View, o *state.Organization, row *directory.AuditRow
 	return mentions
 }
 
-// nameOf finds what has an id; an empty kind: nothing has.
-func nameOf(view *state.View, o *state.Organization, id string) (kind, name string) {
+// describeID finds what has an id; an empty kind: nothing has.
+func describeID(view *state.View, o *state.Organization, id string) (kind, name string) {
 	if user, ok := o.User(directory.ResourceID(id)); ok {
 		return "user", cmp.Or(user.DisplayName, user.UserName)
 	}
@@ -224,8 +224,8 @@ func nameOf(view *state.View, o *state.Organization, id string) (kind, name stri
 		return "connection", cmp.Or(c.Name, c.Issuer)
 	}
 	if request, ok := o.ConnectionRequest(directory.ConnectionRequestID(id)); ok {
-		asked := connection.EffectiveRequest(o, request)
-		return "connection_request", cmp.Or(asked.Name, asked.Issuer)
+		effective := connection.EffectiveRequest(o, request)
+		return "connection_request", cmp.Or(effective.Name, effective.Issuer)
 	}
 	if token, ok := o.Token(directory.TokenID(id)); ok {
 		return "token", token.Name

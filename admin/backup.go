@@ -18,8 +18,8 @@ import (
 
 // getBackup copies the ledger, encrypted, with every write that was acknowledged before the call. A Close without an error says that all of it
 // was sent. A node makes one backup at a time (KindUnavailable). After an error what was written is useless.
-func (s *Service) getBackup(ctx context.Context, at api.At, _ api.None) (api.Download, error) {
-	began := directory.Time(s.deps.Now().UnixMicro())
+func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
+	start := directory.Time(s.deps.Now().UnixMicro())
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Download{}, err
@@ -27,11 +27,11 @@ func (s *Service) getBackup(ctx context.Context, at api.At, _ api.None) (api.Dow
 	last := time.UnixMicro(int64(view.At())).UTC() // 1970 in an empty ledger
 	name := fmt.Sprintf("%s-%d-%s.backup", s.deps.Region.ID, view.Seq(), last.Format("20060102T150405Z"))
 	return api.Download{Name: name, Write: func(ctx context.Context, to io.WriteCloser) error {
-		if !s.backup.TryLock() {
+		if !s.backupMu.TryLock() {
 			return directory.Unavailable(10*time.Second, nil, "this node is making another backup")
 		}
-		defer s.backup.Unlock()
-		w := counter{to, new(atomic.Uint64)}
+		defer s.backupMu.Unlock()
+		w := countingWriter{to, new(atomic.Uint64)}
 		if err := s.deps.Operator.Backup(&w, view); err != nil {
 			return err
 		}
@@ -42,47 +42,47 @@ func (s *Service) getBackup(ctx context.Context, at api.At, _ api.None) (api.Dow
 			return nil
 		}
 		// The backup is good whether or not this is written: it is only that somebody may be warned for nothing.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), noteTimeout)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordBackupTimeout)
 		defer cancel()
-		_, _ = s.Propose(ctx, api.At{Caller: at.Caller}, &command.NoteBackup{Began: began, Seq: view.Seq(), Size: w.size.Load()})
+		_, _ = s.Propose(ctx, api.Call{Caller: call.Caller}, &command.NoteBackup{Began: start, Seq: view.Seq(), Size: w.size.Load()})
 		return nil
 	}}, nil
 }
 
 // Backup writes a backup that the region takes by itself.
 func (s *Service) Backup(ctx context.Context, to io.WriteCloser) error {
-	made, err := s.getBackup(ctx, api.At{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
+	download, err := s.getBackup(ctx, api.Call{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
 	if err != nil {
 		return err
 	}
-	return made.Write(ctx, to)
+	return download.Write(ctx, to)
 }
 
-// noteTimeout bounds how long the end of a backup waits for a region without a leader.
-const noteTimeout = 5 * time.Second
+// recordBackupTimeout bounds how long the end of a backup waits for a region without a leader.
+const recordBackupTimeout = 5 * time.Second
 
-// counter counts the bytes that are written.
-type counter struct {
+// countingWriter counts the bytes that are written.
+type countingWriter struct {
 	io.WriteCloser
 	size *atomic.Uint64
 }
 
 // Write implements io.Writer.
-func (c *counter) Write(p []byte) (int, error) {
+func (c *countingWriter) Write(p []byte) (int, error) {
 	n, err := c.WriteCloser.Write(p)
 	c.size.Add(uint64(n))
 	return n, err
 }
 
 // getLastBackup returns the newest backup that this node knows of.
-func (s *Service) getLastBackup(ctx context.Context, _ api.At, _ api.None) (api.LastBackup, error) {
+func (s *Service) getLastBackup(ctx context.Context, _ api.Call, _ api.None) (api.LastBackup, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return api.LastBackup{}, err
 	}
 	last := view.Backup()
 	return api.LastBackup{
-		At: last.At.UTCOrNil(), By: last.Actor, Size: last.Size, Seq: last.Seq, Late: last.LateAt(directory.Time(s.deps.Now().UnixMicro())),
+		At: last.At.UTCOrNil(), By: last.Actor, Size: last.Size, Seq: last.Seq, Late: last.IsOverdue(directory.Time(s.deps.Now().UnixMicro())),
 		Warnings: s.backupWarnings(ctx),
 	}, nil
 }
@@ -106,8 +106,8 @@ func (s *Service) backupWarnings(ctx context.Context) []api.BackupWarning {
 		}
 		calls.Go(func() {
 			// The position is beyond the node's destinations, so the report is small.
-			if text, err := s.deps.Operator.Describe(ctx, member, math.MaxInt32/2); err == nil {
-				_ = json.Unmarshal(text, &reports[i])
+			if data, err := s.deps.Operator.Describe(ctx, member, math.MaxInt32/2); err == nil {
+				_ = json.Unmarshal(data, &reports[i])
 			}
 		})
 	}

@@ -19,7 +19,7 @@ import (
 const progressInterval = 2 * time.Second
 
 // createBackup takes a backup into the region's backup location.
-func (s *Service) createBackup(ctx context.Context, at api.At, _ api.None) (api.Download, error) {
+func (s *Service) createBackup(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Download{}, err
@@ -32,31 +32,31 @@ func (s *Service) createBackup(ctx context.Context, at api.At, _ api.None) (api.
 		return api.Download{}, err
 	}
 	return api.Download{Flush: true, Write: func(ctx context.Context, to io.WriteCloser) error {
-		return s.addBackup(ctx, at, json.NewEncoder(to))
+		return s.addBackup(ctx, call, json.NewEncoder(to))
 	}}, nil
 }
 
 // addBackup takes the backup, and reports its progress and its result.
-func (s *Service) addBackup(ctx context.Context, at api.At, out *json.Encoder) error {
+func (s *Service) addBackup(ctx context.Context, call api.Call, out *json.Encoder) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var size atomic.Uint64
-	var made backup.Backup
+	var created backup.Backup
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		made, err = s.deps.Backups.Add(ctx, s.deps.Now(), func(ctx context.Context, to io.WriteCloser) error {
-			download, err := s.getBackup(ctx, at, api.None{})
+		created, err = s.deps.Backups.Add(ctx, s.deps.Now(), func(ctx context.Context, to io.WriteCloser) error {
+			download, err := s.getBackup(ctx, call, api.None{})
 			if err != nil {
 				return err
 			}
-			return download.Write(ctx, &counter{to, &size})
+			return download.Write(ctx, &countingWriter{to, &size})
 		})
 		done <- err
 	}()
 	ticker := time.NewTicker(progressInterval)
 	defer ticker.Stop()
-	for began := false; ; began = true {
+	for responseStarted := false; ; responseStarted = true {
 		select {
 		case <-ticker.C:
 			if err := out.Encode(api.BackupProgress{Size: size.Load()}); err != nil {
@@ -64,19 +64,19 @@ func (s *Service) addBackup(ctx context.Context, at api.At, out *json.Encoder) e
 			}
 		case err := <-done:
 			if err == nil {
-				return out.Encode(api.BackupProgress{Size: size.Load(), Backup: new(api.Backup(made))})
+				return out.Encode(api.BackupProgress{Size: size.Load(), Backup: new(api.Backup(created))})
 			}
-			if began { // The status was sent, so only a line can carry the cause.
+			if responseStarted { // The status was sent, so only a line can carry the cause.
 				_ = out.Encode(api.BackupProgress{Size: size.Load(), Error: err.Error()})
 			}
-			return addError(err)
+			return toAPIBackupError(err)
 		}
 	}
 }
 
-// addError translates an error of Store.Add for the API.
-func addError(err error) error {
-	if _, ok := errors.AsType[*backup.EarlierError](err); ok {
+// toAPIBackupError translates an error of Store.Add for the API.
+func toAPIBackupError(err error) error {
+	if _, ok := errors.AsType[*backup.EarlierRegionError](err); ok {
 		return directory.Errorf(directory.KindConflict, "", "no backup was taken: %s", err)
 	}
 	if errors.Is(err, backup.ErrBusy) {

@@ -10,10 +10,10 @@ import (
 	"domicile/internal/api"
 )
 
-// CallerOf returns the authority of a signed-in person in the console. A break-glass address, and the root user's, must still be one: its
+// CallerBySession returns the authority of a signed-in person in the console. A break-glass address, and the root user's, must still be one: its
 // session may be there a moment longer. Errors: KindUnavailable.
-func (s *Service) CallerOf(ctx context.Context, user *directory.User, session *directory.Session) (api.Caller, error) {
-	o, err := s.organizationOf(ctx, session)
+func (s *Service) CallerBySession(ctx context.Context, user *directory.User, session *directory.Session) (api.Caller, error) {
+	o, err := s.sessionOrganization(ctx, session)
 	if err != nil {
 		return api.Caller{}, err
 	}
@@ -24,14 +24,14 @@ func (s *Service) CallerOf(ctx context.Context, user *directory.User, session *d
 			caller.Actor, caller.User, caller.Authority = "break-glass:"+string(session.ID), "", api.BreakGlass
 		}
 	default:
-		caller.Authority = standingOf(o, user, directory.Time(s.deps.Now().UnixMicro()))
+		caller.Authority = userAuthority(o, user, directory.Time(s.deps.Now().UnixMicro()))
 	}
 	return caller, nil
 }
 
-// TeamsOf lists the teams that somebody who is signed in administers. Errors: KindUnavailable.
-func (s *Service) TeamsOf(ctx context.Context, user *directory.User, session *directory.Session) ([]directory.TeamAccess, error) {
-	o, err := s.organizationOf(ctx, session)
+// AdministeredTeams lists the teams that somebody who is signed in administers. Errors: KindUnavailable.
+func (s *Service) AdministeredTeams(ctx context.Context, user *directory.User, session *directory.Session) ([]directory.TeamAccess, error) {
+	o, err := s.sessionOrganization(ctx, session)
 	if err != nil {
 		return nil, err
 	}
@@ -39,8 +39,8 @@ func (s *Service) TeamsOf(ctx context.Context, user *directory.User, session *di
 	return slices.DeleteFunc(teams, func(t directory.TeamAccess) bool { return t.Role != directory.RoleAdministrator }), nil
 }
 
-// organizationOf finds the organization of a session in this node's memory.
-func (s *Service) organizationOf(ctx context.Context, session *directory.Session) (*state.Organization, error) {
+// sessionOrganization finds the organization of a session in this node's memory.
+func (s *Service) sessionOrganization(ctx context.Context, session *directory.Session) (*state.Organization, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return nil, err
@@ -51,9 +51,9 @@ func (s *Service) organizationOf(ctx context.Context, session *directory.Session
 	return nil, ledger.OrganizationNotFound(session.Organization)
 }
 
-// standingOf says as what a person of an organization uses the console.
-func standingOf(o *state.Organization, user *directory.User, now directory.Time) api.Authority {
-	if user.Source == directory.SourceRoot && o.Record().AccountKind(user.Email()) != directory.AccountRoot || o.ShutsOut(user, now) {
+// userAuthority says as what a person of an organization uses the console.
+func userAuthority(o *state.Organization, user *directory.User, now directory.Time) api.Authority {
+	if user.Source == directory.SourceRoot && o.Record().AccountKind(user.Email()) != directory.AccountRoot || o.IsLockedOut(user, now) {
 		return 0
 	}
 	return authorities[o.Access(user, now).Role]
@@ -64,9 +64,9 @@ var authorities = map[directory.RoleID]api.Authority{
 	directory.RoleMember: api.Person, directory.RoleAdministrator: api.Administrator, directory.RoleOwner: api.Owner,
 }
 
-// Where finds the organization of a slug, if the caller acts there; without a slug the only one where the caller does. Errors: KindNotFound,
+// CallerOrganization finds the organization of a slug, if the caller acts there; without a slug the only one where the caller does. Errors: KindNotFound,
 // KindUnavailable.
-func (s *Service) Where(ctx context.Context, caller api.Caller, slug string) (*directory.Organization, error) {
+func (s *Service) CallerOrganization(ctx context.Context, caller api.Caller, slug string) (*directory.Organization, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (s *Service) Where(ctx context.Context, caller api.Caller, slug string) (*d
 	if slug == "" {
 		o, ok = view.Organization(directory.OrganizationID(caller.Organization))
 	}
-	if !ok || !caller.ActsIn(string(o.Record().ID)) {
+	if !ok || !caller.CanAccess(string(o.Record().ID)) {
 		return nil, ledger.NotFound("organization", slug)
 	}
 	return o.Record(), nil

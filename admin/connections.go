@@ -7,13 +7,13 @@ import (
 	"domicile/internal/api"
 )
 
-// TryConnectionRequest returns the temporary ledger for a test sign-in; see connection.Service.TryRequest. The caller needs permission
+// TryConnectionRequest returns the temporary ledger for a test sign-in; see connection.Service.PrepareTestSignIn. The caller needs permission
 // to edit the request.
-func (s *Service) TryConnectionRequest(ctx context.Context, at api.At) (*connection.Trial, error) {
-	if err := Allow(at, api.Do.EditConnectionRequest.Need); err != nil {
+func (s *Service) TryConnectionRequest(ctx context.Context, call api.Call) (*connection.Sandbox, error) {
+	if err := Allow(call, api.Do.EditConnectionRequest.Permission); err != nil {
 		return nil, err
 	}
-	return s.connections.TryRequest(ctx, at)
+	return s.connections.PrepareTestSignIn(ctx, call)
 }
 
 // RecheckDomains verifies again the domains whose check is due; see connection.Service.RecheckDomains.

@@ -30,27 +30,27 @@ var (
 	syncActivate = syncStep{"activated", []directory.ProvisioningState{directory.SCIMApproved}, directory.SCIMActive}
 )
 
-// stepSync returns the operation that takes a step of a request for SCIM. Errors: KindNotFound, KindForbidden when the plan does not
+// syncStepMethod returns the operation that takes a step of a request for SCIM. Errors: KindNotFound, KindForbidden when the plan does not
 // include SCIM, KindConflict from a state that does not allow it, and where sign-in is not live yet.
-func (s *Service) stepSync(step syncStep) api.Method[api.None, api.Organization] {
-	return func(ctx context.Context, at api.At, _ api.None) (api.Organization, error) {
-		return s.takeSyncStep(ctx, at, step, "")
+func (s *Service) syncStepMethod(step syncStep) api.Method[api.None, api.Organization] {
+	return func(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
+		return s.applySyncStep(ctx, call, step, "")
 	}
 }
 
-// reviewSync is stepSync for the operator, who may say something with it. Errors, besides those: KindInvalid with the field.
-func (s *Service) reviewSync(step syncStep) api.Method[api.ProvisioningReview, api.Organization] {
-	return func(ctx context.Context, at api.At, in api.ProvisioningReview) (api.Organization, error) {
+// syncReviewMethod is syncStepMethod for the operator, who may say something with it. Errors, besides those: KindInvalid with the field.
+func (s *Service) syncReviewMethod(step syncStep) api.Method[api.ProvisioningReview, api.Organization] {
+	return func(ctx context.Context, call api.Call, in api.ProvisioningReview) (api.Organization, error) {
 		note := input.NormalizeNote(in.Note)
 		if err := input.ValidateNote(note, step.to == directory.SCIMOff); err != nil {
 			return api.Organization{}, err
 		}
-		return s.takeSyncStep(ctx, at, step, note)
+		return s.applySyncStep(ctx, call, step, note)
 	}
 }
 
-func (s *Service) takeSyncStep(ctx context.Context, at api.At, step syncStep, note string) (api.Organization, error) {
-	view, o, err := s.Read(ctx, at)
+func (s *Service) applySyncStep(ctx context.Context, call api.Call, step syncStep, note string) (api.Organization, error) {
+	view, o, err := s.Read(ctx, call)
 	if err != nil {
 		return api.Organization{}, err
 	}
@@ -60,13 +60,13 @@ func (s *Service) takeSyncStep(ctx context.Context, at api.At, step syncStep, no
 	}
 	from := next.SCIM
 	next.SCIM = step.to
-	if err := changeProvisioning(view.Settings(), o, &next); err != nil {
+	if err := validateProvisioningChange(view.Settings(), o, &next); err != nil {
 		return api.Organization{}, err
 	}
-	if _, err := s.Propose(ctx, at, &command.StepProvisioning{From: from, To: step.to, Note: note}); err != nil {
+	if _, err := s.Propose(ctx, call, &command.StepProvisioning{From: from, To: step.to, Note: note}); err != nil {
 		return api.Organization{}, err
 	}
-	return s.getOrganization(ctx, at, api.None{})
+	return s.getOrganization(ctx, call, api.None{})
 }
 
 // The kinds of api.Review.
@@ -77,7 +77,7 @@ const (
 
 // reviewRequests returns a page of all that waits for the operator, by organization: its request for SCIM alone comes before those for
 // connections. Errors: KindInvalid.
-func (s *Service) reviewRequests(ctx context.Context, _ api.At, in api.Paging) (api.Reviews, error) {
+func (s *Service) reviewRequests(ctx context.Context, _ api.Call, in api.Paging) (api.Reviews, error) {
 	size, after, err := paging.Parse(in)
 	if err != nil {
 		return api.Reviews{}, err
@@ -90,26 +90,26 @@ func (s *Service) reviewRequests(ctx context.Context, _ api.At, in api.Paging) (
 	if err != nil {
 		return api.Reviews{}, err
 	}
-	rest := collections.Filter(reviewsOf(view), func(r *api.Review) bool {
+	rest := collections.Filter(pendingReviews(view), func(r *api.Review) bool {
 		return r.Organization.ID > org || r.Organization.ID == org && r.ID > id
 	})
 	page, next := paging.Take(rest, size, func(r *api.Review) string { return r.Organization.ID + "/" + r.ID })
 	return api.Reviews{NextPage: next, Reviews: collections.Map(page, func(r *api.Review) api.Review { return *r })}, nil
 }
 
-func reviewsOf(view *state.View) iter.Seq[*api.Review] {
+func pendingReviews(view *state.View) iter.Seq[*api.Review] {
 	return func(yield func(*api.Review) bool) {
 		for o := range view.Organizations() {
 			org := o.Record()
-			asks := api.ConnectionRequestOwner{ID: string(org.ID), Slug: org.Slug, Name: org.Name}
+			requester := api.ConnectionRequestOwner{ID: string(org.ID), Slug: org.Slug, Name: org.Name}
 			if org.SCIM == directory.SCIMRequested && !yield(&api.Review{
-				Organization: asks, Kind: reviewDirectorySync, DirectorySync: true, Since: org.SCIMSince.UTCOrNil(),
+				Organization: requester, Kind: reviewDirectorySync, DirectorySync: true, Since: org.SCIMSince.UTCOrNil(),
 			}) {
 				return
 			}
 			for r := range o.ConnectionRequests() {
 				if r.State == directory.ConnectionRequestSubmitted && !yield(&api.Review{
-					Organization: asks, Kind: reviewConnection, DirectorySync: r.DirectorySync, ID: string(r.ID), Issuer: r.Issuer,
+					Organization: requester, Kind: reviewConnection, DirectorySync: r.DirectorySync, ID: string(r.ID), Issuer: r.Issuer,
 					Version: r.Version, Since: r.Modified.UTCOrNil(),
 				}) {
 					return

@@ -17,37 +17,37 @@ func TestDirectorySync(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	owner, note := apitest.AsOwner(org), func(text string) api.ProvisioningReview { return api.ProvisioningReview{Note: text} }
 
-	apitest.WantRefusal(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim")
-	apitest.WantRefusal(t, h, api.Do.ActivateDirectorySync, owner, directory.KindConflict, "scim")
+	apitest.WantRejected(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim")
+	apitest.WantRejected(t, h, api.Do.ActivateDirectorySync, owner, directory.KindConflict, "scim")
 	apitest.Run(t, h, api.Do.RequestDirectorySync, owner)
-	apitest.WantRefusal(t, h, api.Do.RequestDirectorySync, owner, directory.KindConflict, "scim")
-	apitest.WantRefusal(t, h, api.Do.ActivateDirectorySync, owner, directory.KindConflict, "scim")
-	apitest.WantRefusal(t, h, api.Do.ApproveDirectorySync, owner, directory.KindForbidden, "")
-	apitest.WantRefusal(t, h, api.Do.UpdateOrganization, owner, directory.KindForbidden, "scim", apitest.OrganizationPatch(`{"scim": "active"}`))
+	apitest.WantRejected(t, h, api.Do.RequestDirectorySync, owner, directory.KindConflict, "scim")
+	apitest.WantRejected(t, h, api.Do.ActivateDirectorySync, owner, directory.KindConflict, "scim")
+	apitest.WantRejected(t, h, api.Do.ApproveDirectorySync, owner, directory.KindForbidden, "")
+	apitest.WantRejected(t, h, api.Do.UpdateOrganization, owner, directory.KindForbidden, "scim", apitest.OrganizationPatch(`{"scim": "active"}`))
 
-	apitest.WantRefusal(t, h, api.Do.ReturnDirectorySync, apitest.At(org), directory.KindInvalid, "note", note(" \r\n "))
-	apitest.WantRefusal(t, h, api.Do.ReturnDirectorySync, apitest.At(org), directory.KindInvalid, "note", note(strings.Repeat("x", 2001)))
-	apitest.WantRefusal(t, h, api.Do.ReturnDirectorySync, apitest.At(org), directory.KindInvalid, "note", note("a\x1b[2J"))
-	if got := apitest.Run(t, h, api.Do.ReturnDirectorySync, apitest.At(org), note("Connect your provider first.")); got.SCIM != "off" || got.SCIMNote != "Connect your provider first." {
+	apitest.WantRejected(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), directory.KindInvalid, "note", note(" \r\n "))
+	apitest.WantRejected(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), directory.KindInvalid, "note", note(strings.Repeat("x", 2001)))
+	apitest.WantRejected(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), directory.KindInvalid, "note", note("a\x1b[2J"))
+	if got := apitest.Run(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), note("Connect your provider first.")); got.SCIM != "off" || got.SCIMNote != "Connect your provider first." {
 		t.Fatalf("returned %+v", got)
 	}
 	apitest.Run(t, h, api.Do.RequestDirectorySync, owner)
-	apitest.WantRefusal(t, h, api.Do.ApproveDirectorySync, apitest.At(org), directory.KindConflict, "scim") // nobody could sign in
-	apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer))
-	apitest.Run(t, h, api.Do.ApproveDirectorySync, apitest.At(org))
+	apitest.WantRejected(t, h, api.Do.ApproveDirectorySync, apitest.AsOperator(org), directory.KindConflict, "scim") // nobody could sign in
+	apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
+	apitest.Run(t, h, api.Do.ApproveDirectorySync, apitest.AsOperator(org))
 	if got := apitest.Run(t, h, api.Do.ActivateDirectorySync, owner); got.SCIM != "active" || got.SCIMBase == "" {
 		t.Fatalf("activated %+v", got)
 	}
-	apitest.WantRefusal(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim") // what is active is the operator's to switch off
+	apitest.WantRejected(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim") // what is active is the operator's to switch off
 
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"scim": "off", "plan": "basic"}`))
-	apitest.WantRefusal(t, h, api.Do.RequestDirectorySync, owner, directory.KindForbidden, "scim")
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"scim": "off", "plan": "basic"}`))
+	apitest.WantRejected(t, h, api.Do.RequestDirectorySync, owner, directory.KindForbidden, "scim")
 	in := apitest.NewConnectionRequest(issuer)
 	in.DirectorySync = true
-	apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, owner, directory.KindForbidden, "directory_sync", apitest.FullPatch(in))
+	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, owner, directory.KindForbidden, "directory_sync", apitest.FullPatch(in))
 }
 
-func TestDirectorySync_oneOfManyWins(t *testing.T) {
+func TestDirectorySync_oneConcurrentRequestWins(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	apitest.WantOneWinner(t, directory.KindConflict, "scim", func(int) error {
@@ -57,7 +57,7 @@ func TestDirectorySync_oneOfManyWins(t *testing.T) {
 }
 
 // What an owner asks for with a connection is reviewed with it, and kept when the request is edited.
-func TestConnectionRequest_directorySync(t *testing.T) {
+func TestConnectionRequest_includesDirectorySync(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{business, basic}, DefaultPlan: "business"})
 	org := h.CreateOrganization(t, "acme")
@@ -67,12 +67,12 @@ func TestConnectionRequest_directorySync(t *testing.T) {
 	if last := r.Changes[len(r.Changes)-1]; !r.DirectorySync || last.Field != "scim" || last.From != "off" || last.To != "approved" {
 		t.Fatalf("it would change %+v", r.Changes)
 	}
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"plan": "basic"}`))
-	apitest.WantRefusal(t, h, api.Do.ApproveConnectionRequest, apitest.At(org, r.ID), directory.KindForbidden, "directory_sync", api.ConnectionRequestApproval{
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"plan": "basic"}`))
+	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindForbidden, "directory_sync", api.ConnectionRequestApproval{
 		ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version},
 	})
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"plan": "business"}`))
-	h.TakeSteps(t, r, "approve", "activate")
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"plan": "business"}`))
+	h.RunSteps(t, r, "approve", "activate")
 	if got := apitest.Run(t, h, api.Do.ActivateDirectorySync, apitest.AsOwner(org)); got.SCIM != "active" {
 		t.Fatalf("activated %+v", got)
 	}
@@ -93,7 +93,7 @@ func TestReviewRequests(t *testing.T) {
 	for _, size := range []int{1, 2, 100} {
 		found := make(map[string]api.Review)
 		apitest.EachPage(size, func(p api.Paging) api.NextPage {
-			page := apitest.Run(t, h, api.Do.ReviewRequests, apitest.At(), p)
+			page := apitest.Run(t, h, api.Do.ReviewRequests, apitest.AsOperator(), p)
 			for _, r := range page.Reviews {
 				found[r.Organization.Slug+" "+r.Kind+" "+r.ID] = r
 			}
@@ -106,5 +106,5 @@ func TestReviewRequests(t *testing.T) {
 			t.Fatalf("pages of %d: %+v", size, found)
 		}
 	}
-	apitest.WantRefusal(t, h, api.Do.ReviewRequests, apitest.At(), directory.KindInvalid, "page_token", api.Paging{PageToken: "x"})
+	apitest.WantRejected(t, h, api.Do.ReviewRequests, apitest.AsOperator(), directory.KindInvalid, "page_token", api.Paging{PageToken: "x"})
 }

@@ -14,7 +14,7 @@ import (
 
 // What is chosen about something is kept: it is in the answer, in the ledger, and in the ledger that a node reads from a snapshot. A
 // field that was forgotten on the way fails here, and so does one without a value in these samples.
-func TestFields_areKept(t *testing.T) {
+func TestFields_surviveRoundTrip(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{business}})
 	app := api.ApplicationFields{
@@ -29,45 +29,45 @@ func TestFields_areKept(t *testing.T) {
 		BreakGlass: []string{"it@acme.example"}, Phone: api.PhonePolicy{MayChange: true, MustConfirm: true}, Suspended: true,
 		ReferenceID: "42", Withheld: []string{"manager"},
 	}
-	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: org}).ID
+	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: org}).ID
 	expires := h.Ledger.Now().AddDate(1, 0, 0).UTC().Truncate(time.Microsecond)
 	registration := api.Registration{
 		Name:   "Headquarters",
 		Issuer: issuer.URL, ClientID: "domicile", SecretExpires: &expires, AuthMethod: "client_secret_post", Scopes: []string{"groups"},
 		ResponseMode: "form_post", Prompt: "login", MaxAge: 60, ACRValues: []string{"phr"}, SharedRedirect: true, JustInTime: true, Authoritative: true,
 	}
-	connection := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(id), api.NewConnection{
+	connection := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(id), api.NewConnection{
 		Registration: registration, ClientSecret: "hush", Domains: org.Domains, TrustSharedCallback: true,
 	})
-	application := apitest.Run(t, h, api.Do.CreateApplication, apitest.At(), api.NewApplication{ApplicationFields: app})
+	application := apitest.Run(t, h, api.Do.CreateApplication, apitest.AsOperator(), api.NewApplication{ApplicationFields: app})
 	role := api.RoleFields{Name: "Billing", Description: "Sees invoices"}
-	apitest.Run(t, h, api.Do.CreateRole, apitest.At(), api.NewRole{ID: "billing", RoleFields: role})
+	apitest.Run(t, h, api.Do.CreateRole, apitest.AsOperator(), api.NewRole{ID: "billing", RoleFields: role})
 	team := api.TeamFields{Name: "Payments"}
-	teamID := apitest.Run(t, h, api.Do.CreateTeam, apitest.At(id), team).ID
+	teamID := apitest.Run(t, h, api.Do.CreateTeam, apitest.AsOperator(id), team).ID
 
-	h.reload(t)
+	h.reloadFromSnapshot(t)
 	for name, pair := range map[string][2]any{
-		"application":  {app, apitest.Run(t, h, api.Do.GetApplication, apitest.At("", application.ID)).ApplicationFields},
-		"role":         {role, apitest.Run(t, h, api.Do.GetRole, apitest.At("", "billing")).RoleFields},
-		"organization": {org, apitest.Run(t, h, api.Do.GetOrganization, apitest.At(id)).OrganizationFields},
-		"team":         {team, apitest.Run(t, h, api.Do.GetTeam, apitest.At(id, teamID)).TeamFields},
-		"connection":   {registration, apitest.Run(t, h, api.Do.GetConnection, apitest.At(id, connection.ID)).Registration},
+		"application":  {app, apitest.Run(t, h, api.Do.GetApplication, apitest.AsOperator("", application.ID)).ApplicationFields},
+		"role":         {role, apitest.Run(t, h, api.Do.GetRole, apitest.AsOperator("", "billing")).RoleFields},
+		"organization": {org, apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(id)).OrganizationFields},
+		"team":         {team, apitest.Run(t, h, api.Do.GetTeam, apitest.AsOperator(id, teamID)).TeamFields},
+		"connection":   {registration, apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(id, connection.ID)).Registration},
 	} {
-		sample, kept := reflect.ValueOf(pair[0]), reflect.ValueOf(pair[1])
+		sample, stored := reflect.ValueOf(pair[0]), reflect.ValueOf(pair[1])
 		for i := range sample.NumField() {
 			field := sample.Type().Field(i).Name
 			if sample.Field(i).IsZero() {
 				t.Errorf("%s: the sample has no %s", name, field)
 			}
-			if !reflect.DeepEqual(sample.Field(i).Interface(), kept.Field(i).Interface()) {
-				t.Errorf("%s: %s was %v and is %v", name, field, sample.Field(i), kept.Field(i))
+			if !reflect.DeepEqual(sample.Field(i).Interface(), stored.Field(i).Interface()) {
+				t.Errorf("%s: %s was %v and is %v", name, field, sample.Field(i), stored.Field(i))
 			}
 		}
 	}
 }
 
-// reload has the ledger go on from its own snapshot, as a new node does.
-func (h *harness) reload(t *testing.T) {
+// reloadFromSnapshot has the ledger go on from its own snapshot, as a new node does.
+func (h *harness) reloadFromSnapshot(t *testing.T) {
 	t.Helper()
 	var snapshot bytes.Buffer
 	if err := h.Ledger.FSM.View().Snapshot(&snapshot); err != nil {

@@ -20,7 +20,7 @@ import (
 )
 
 // importPart takes in a part of what an organization had at another service. Rows that cannot come are in the answer. Errors: KindUnavailable.
-func (s *Service) importPart(ctx context.Context, at api.At, in api.ImportPart) (out api.ImportOutcomes, err error) {
+func (s *Service) importPart(ctx context.Context, call api.Call, in api.ImportPart) (out api.ImportOutcomes, err error) {
 	err = ledger.RetryIfStale(func() error {
 		view, err := s.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
@@ -30,16 +30,16 @@ func (s *Service) importPart(ctx context.Context, at api.At, in api.ImportPart) 
 			return directory.Unavailable(5*time.Second, nil, "the region imports once all of its nodes run this release")
 		}
 		draft := importer.NewDraft(view, s.deps.Try)
-		if out, err = s.on(draft).draftPart(ctx, at, draft, &in); err != nil || in.DryRun {
+		if out, err = s.withDraft(draft).importIntoDraft(ctx, call, draft, &in); err != nil || in.DryRun {
 			return err
 		}
-		return draft.Commit(ctx, s.Ledger, at.Actor)
+		return draft.Commit(ctx, s.Ledger, call.Actor)
 	})
 	return out, err
 }
 
-// on returns a console that reads and writes a draft in place of the ledger.
-func (s *Service) on(draft *importer.Draft) *Service {
+// withDraft returns a console that reads and writes a draft in place of the ledger.
+func (s *Service) withDraft(draft *importer.Draft) *Service {
 	deps := s.deps
 	deps.Proposer, deps.Viewer = draft, draft
 	scoped := &Service{Ledger: ledger.Ledger{Proposer: draft, Viewer: draft, Try: deps.Try}, deps: deps}
@@ -47,29 +47,29 @@ func (s *Service) on(draft *importer.Draft) *Service {
 	return scoped
 }
 
-func (s *Service) draftPart(ctx context.Context, at api.At, draft *importer.Draft, in *api.ImportPart) (out api.ImportOutcomes, err error) {
-	out.Organization, err = draft.Row(func(row *api.ImportOutcome) error { return s.importOrganization(ctx, at, &in.Organization, row) })
-	if at.Organization = out.Organization.ID; err != nil || at.Organization == "" {
+func (s *Service) importIntoDraft(ctx context.Context, call api.Call, draft *importer.Draft, in *api.ImportPart) (out api.ImportOutcomes, err error) {
+	out.Organization, err = draft.ApplyRow(func(row *api.ImportOutcome) error { return s.importOrganization(ctx, call, &in.Organization, row) })
+	if call.Organization = out.Organization.ID; err != nil || call.Organization == "" {
 		return out, err
 	}
 	out.Connections = make([]api.ImportOutcome, len(in.Connections))
 	for i := range in.Connections {
-		out.Connections[i], err = draft.Row(func(row *api.ImportOutcome) error { return s.importConnection(ctx, at, in.Connections[i], row) })
+		out.Connections[i], err = draft.ApplyRow(func(row *api.ImportOutcome) error { return s.importConnection(ctx, call, in.Connections[i], row) })
 		if err != nil {
 			return out, err
 		}
 	}
-	part := importer.Part{Draft: draft, Organization: directory.OrganizationID(at.Organization), Resources: s.deps.Resources, NewID: s.deps.NewID}
-	if err := part.Take(ctx, in, &out); err != nil || in.SCIM == nil {
+	part := importer.Part{Draft: draft, Organization: directory.OrganizationID(call.Organization), Resources: s.deps.Resources, NewID: s.deps.NewID}
+	if err := part.Import(ctx, in, &out); err != nil || in.SCIM == nil {
 		return out, err
 	}
-	endpoint, err := draft.Row(func(row *api.ImportOutcome) error { return s.importEndpoint(ctx, at, in.SCIM, row) })
+	endpoint, err := draft.ApplyRow(func(row *api.ImportOutcome) error { return s.importEndpoint(ctx, call, in.SCIM, row) })
 	out.SCIM = &endpoint
 	return out, err
 }
 
 // importOrganization finds the organization that is meant, or makes it.
-func (s *Service) importOrganization(ctx context.Context, at api.At, in *api.ImportOrganization, row *api.ImportOutcome) error {
+func (s *Service) importOrganization(ctx context.Context, call api.Call, in *api.ImportOrganization, row *api.ImportOutcome) error {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return err
@@ -77,12 +77,12 @@ func (s *Service) importOrganization(ctx context.Context, at api.At, in *api.Imp
 	if err := directory.ValidateReferenceID(in.ReferenceID); err != nil {
 		return err
 	}
-	switch found, by, err := importer.Organization(view, in); {
+	switch found, by, err := importer.FindOrganization(view, in); {
 	case err != nil:
 		return err
 	case found != nil:
-		row.ID, at.Organization, row.Match = string(found.ID), string(found.ID), &api.ImportMatch{Slug: found.Slug, By: by}
-		if moving := view.Move(found.ID).Refusal(); moving != nil {
+		row.ID, call.Organization, row.Match = string(found.ID), string(found.ID), &api.ImportMatch{Slug: found.Slug, By: by}
+		if moving := view.Move(found.ID).CheckWritable(); moving != nil {
 			return moving
 		}
 		if in.ReferenceID == "" || found.ReferenceID != "" {
@@ -90,22 +90,22 @@ func (s *Service) importOrganization(ctx context.Context, at api.At, in *api.Imp
 		}
 		next := *found
 		next.ReferenceID = in.ReferenceID
-		return s.putOrganization(ctx, at, &next)
+		return s.putOrganization(ctx, call, &next)
 	case in.New == nil:
 		return directory.Errorf(directory.KindNotFound, "", "there is no such organization")
 	}
-	made, err := s.createOrganization(ctx, at, api.NewOrganization{Slug: in.New.Slug, OrganizationFields: api.OrganizationFields{
-		Name: in.New.Name, Domains: ownableDomains(in.New.Domains, row), Suspended: in.New.Suspended, ReferenceID: in.ReferenceID,
+	created, err := s.createOrganization(ctx, call, api.NewOrganization{Slug: in.New.Slug, OrganizationFields: api.OrganizationFields{
+		Name: in.New.Name, Domains: dropPublicEmailDomains(in.New.Domains, row), Suspended: in.New.Suspended, ReferenceID: in.ReferenceID,
 	}})
-	row.Outcome, row.ID = api.ImportCreated, made.ID
+	row.Outcome, row.ID = api.ImportCreated, created.ID
 	return err
 }
 
-// ownableDomains leaves out the domains of public mail services, with a note. An imported domain counts as verified.
-func ownableDomains(domains []string, row *api.ImportOutcome) []string {
+// dropPublicEmailDomains leaves out the domains of public mail services, with a note. An imported domain counts as verified.
+func dropPublicEmailDomains(domains []string, row *api.ImportOutcome) []string {
 	return slices.DeleteFunc(slices.Clone(domains), func(domain string) bool {
 		own, _ := publicsuffix.EffectiveTLDPlusOne(input.FoldDomain(domain))
-		public := connection.IsFreeMail(own)
+		public := connection.IsPublicEmailDomain(own)
 		if public {
 			row.Notes = append(row.Notes, "without the domain "+domain+": it belongs to a mail service that is open to everybody")
 		}
@@ -113,33 +113,33 @@ func ownableDomains(domains []string, row *api.ImportOutcome) []string {
 	})
 }
 
-func (s *Service) putOrganization(ctx context.Context, at api.At, next *directory.Organization) error {
-	_, err := s.Propose(ctx, at, &command.UpdateOrganization{
+func (s *Service) putOrganization(ctx context.Context, call api.Call, next *directory.Organization) error {
+	_, err := s.Propose(ctx, call, &command.UpdateOrganization{
 		ExpectVersion: next.Version, OrganizationFields: command.OrganizationFields(next.OrganizationFields),
 	})
 	return err
 }
 
-func (s *Service) importConnection(ctx context.Context, at api.At, in api.NewConnection, row *api.ImportOutcome) error {
-	o, err := s.Organization(ctx, at)
+func (s *Service) importConnection(ctx context.Context, call api.Call, in api.NewConnection, row *api.ImportOutcome) error {
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return err
 	}
-	if there, ok := importer.Connection(o, connection.AuthorityOf(in.Issuer), in.ClientID); ok {
-		row.ID = string(there.ID)
+	if existing, ok := importer.FindConnection(o, connection.NormalizeAuthority(in.Issuer), in.ClientID); ok {
+		row.ID = string(existing.ID)
 		return nil
 	}
 	if in.ClientSecret == "" && in.AuthMethod != string(directory.AuthPrivateKey) {
 		return directory.Errorf(directory.KindInvalid, "client_secret", "its client secret is masked or missing: create the connection yourself, and import again")
 	}
-	domains := ownableDomains(in.Domains, row)
+	domains := dropPublicEmailDomains(in.Domains, row)
 	if len(domains) == 0 && len(in.Domains) > 0 && in.JustInTime { // Without domains it would admit people of all of them.
 		in.JustInTime = false
 		row.Notes = append(row.Notes, "just_in_time is off: none of the connection's domains was imported")
 	}
 	in.Domains = domains
-	made, err := s.connections.Put(ctx, at, in)
-	row.Outcome, row.ID = api.ImportCreated, made.ID
+	created, err := s.connections.Put(ctx, call, in)
+	row.Outcome, row.ID = api.ImportCreated, created.ID
 	row.Notes = append(row.Notes, "it has a new redirect URI, which must be registered at the provider: see domicile connection get")
 	return err
 }
@@ -148,19 +148,19 @@ func (s *Service) importConnection(ctx context.Context, at api.At, in api.NewCon
 const never directory.Time = 1 << 62
 
 // importEndpoint takes over a SCIM endpoint. It is live already, so it does not wait for sign-in to be. The token comes last: it opens the endpoint.
-func (s *Service) importEndpoint(ctx context.Context, at api.At, in *api.ImportSCIM, row *api.ImportOutcome) error {
-	o, err := s.provisioned(ctx, at)
+func (s *Service) importEndpoint(ctx context.Context, call api.Call, in *api.ImportSCIM, row *api.ImportOutcome) error {
+	o, err := s.organizationWithSCIM(ctx, call)
 	if err != nil {
 		return err
 	}
 	if next := *o.Record(); next.SCIM != directory.SCIMActive {
 		next.SCIM = directory.SCIMActive
-		if err := s.putOrganization(ctx, at, &next); err != nil {
+		if err := s.putOrganization(ctx, call, &next); err != nil {
 			return err
 		}
 	}
 	if in.Path != "" && in.Path != o.SCIMPath() {
-		if _, err := s.Propose(ctx, at, &command.PutSCIMPath{Path: in.Path}); err != nil {
+		if _, err := s.Propose(ctx, call, &command.PutSCIMPath{Path: in.Path}); err != nil {
 			return err
 		}
 	}
@@ -178,10 +178,10 @@ func (s *Service) importEndpoint(ctx context.Context, at api.At, in *api.ImportS
 		}
 	}
 	row.Outcome, row.ID = api.ImportCreated, s.deps.NewID()
-	_, err = s.Propose(ctx, at, &command.CreateToken{
+	_, err = s.Propose(ctx, call, &command.CreateToken{
 		Tokens: []command.NewToken{{ID: directory.TokenID(row.ID), Hash: directory.Hash(hash), Name: "Imported"}},
 		// An organization imports a token once, so that revoking it lasts.
-		Consume: sha256.Sum256(append([]byte("imported token\x00"+at.Organization), hash...)), ConsumeExpiry: never,
+		Consume: sha256.Sum256(append([]byte("imported token\x00"+call.Organization), hash...)), ConsumeExpiry: never,
 	})
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:

@@ -15,61 +15,61 @@ import (
 
 // inviteUser makes a user by hand, who may sign in and whom the organization's IdP does not see. Errors: KindInvalid with
 // the field, KindNotFound, KindConflict when the address is somebody's userName.
-func (s *Service) inviteUser(ctx context.Context, at api.At, in api.NewUser) (api.User, error) {
+func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser) (api.User, error) {
 	in.Email, in.DisplayName = strings.TrimSpace(in.Email), strings.TrimSpace(in.DisplayName)
-	if err := validateInvited(&in); err != nil {
+	if err := validateInvitedUser(&in); err != nil {
 		return api.User{}, err
 	}
-	fields := fieldsOfInvited(&in)
-	o, err := s.Organization(ctx, at)
+	fields := invitedUserFields(&in)
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.User{}, err
 	}
-	invitation, err := access.Invitation(o, at, &in)
+	invitation, err := access.NewInvitation(o, call, &in)
 	if err != nil {
 		return api.User{}, err
 	}
 	id := directory.ResourceID(s.deps.NewID())
-	result, err := s.ProposeNoted(ctx, at, directory.SyncPost, &command.CreateUser{
+	result, err := s.ProposeWithSyncNote(ctx, call, directory.SyncPost, &command.CreateUser{
 		ID: id, Source: directory.SourceInvited, UserFields: fields, Invitation: invitation,
 	})
 	if err != nil {
 		return api.User{}, err
 	}
-	made := showUser(at, o, &directory.User{
+	out := toAPIUser(call, o, &directory.User{
 		ID: id, Source: directory.SourceInvited, Active: fields.Active, UserName: fields.UserName, DisplayName: fields.DisplayName,
 		Emails: fields.Emails, Created: result.Created, Modified: result.Modified,
 	})
-	made.Invitation = &api.Invitation{Sent: result.Created.UTC(), Expires: invitation.Expires.UTCOrNil()}
-	return made, nil
+	out.Invitation = &api.Invitation{Sent: result.Created.UTC(), Expires: invitation.Expires.UTCOrNil()}
+	return out, nil
 }
 
 // sendInvitation mails the link of an open invitation again. Errors: KindNotFound; KindInvalid for an end that is over;
 // KindForbidden for an owner's invitation; KindConflict when the person has come, and right after another mail.
-func (s *Service) sendInvitation(ctx context.Context, at api.At, in api.InvitationAgain) (shown api.UserWithGroups, err error) {
-	id := directory.ResourceID(at.ID)
-	err = s.Change(ctx, at, func(_ *state.View, o *state.Organization) error {
-		again := &command.SendInvitation{ID: id}
+func (s *Service) sendInvitation(ctx context.Context, call api.Call, in api.InvitationAgain) (out api.UserWithGroups, err error) {
+	id := directory.ResourceID(call.ID)
+	err = s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
+		resend := &command.SendInvitation{ID: id}
 		if in.Expires != nil {
-			again.Expires = directory.Time(in.Expires.UnixMicro())
+			resend.Expires = directory.Time(in.Expires.UnixMicro())
 		}
 		if invitation, open := o.Invitation(id); open {
-			again.ExpectSent = invitation.Sent
+			resend.ExpectSent = invitation.Sent
 		}
-		if s.deps.Now().Before(time.UnixMicro(int64(again.ExpectSent + directory.InvitationPause))) {
+		if s.deps.Now().Before(time.UnixMicro(int64(resend.ExpectSent + directory.InvitationResendInterval))) {
 			return directory.Errorf(directory.KindConflict, "", "the link was mailed less than a minute ago")
 		}
-		_, err = s.Propose(ctx, at, again)
+		_, err = s.Propose(ctx, call, resend)
 		return err
 	})
 	if err != nil {
-		return shown, err
+		return out, err
 	}
-	return s.getUser(ctx, at, api.None{})
+	return s.getUser(ctx, call, api.None{})
 }
 
-func validateInvited(in *api.NewUser) error {
-	if err := validateAddress(in.Email); err != nil {
+func validateInvitedUser(in *api.NewUser) error {
+	if err := validateEmail(in.Email); err != nil {
 		return err
 	}
 	if len(in.DisplayName) > maxDisplayName {
@@ -78,17 +78,17 @@ func validateInvited(in *api.NewUser) error {
 	return directory.ValidateText("display_name", in.DisplayName)
 }
 
-func validateAddress(address string) error {
-	if directory.EmailDomain(address) == "" || len(address) > maxAddress {
-		return directory.Errorf(directory.KindInvalid, "email", "%q is not an e-mail address", directory.Cut(address, maxAddress))
+func validateEmail(address string) error {
+	if directory.EmailDomain(address) == "" || len(address) > maxEmailLength {
+		return directory.Errorf(directory.KindInvalid, "email", "%q is not an e-mail address", directory.Truncate(address, maxEmailLength))
 	}
 	return nil
 }
 
 const maxDisplayName = 200
 
-// fieldsOfInvited returns the user as SCIM keeps users, so that it may be handed over to the IdP later.
-func fieldsOfInvited(in *api.NewUser) command.UserFields {
+// invitedUserFields returns the user as SCIM keeps users, so that it may be handed over to the IdP later.
+func invitedUserFields(in *api.NewUser) command.UserFields {
 	person := directory.Person{UserName: in.Email, DisplayName: in.DisplayName, Email: in.Email}
 	key := directory.Fold(in.Email)
 	return command.UserFields{

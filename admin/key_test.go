@@ -12,28 +12,28 @@ import (
 )
 
 // Keys and links are there after a restore as they were, and uses are noted by the id.
-func TestKeys_areKept(t *testing.T) {
+func TestKeys_surviveSnapshot(t *testing.T) {
 	h := newHarness(t)
-	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme"}}).ID
+	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme"}}).ID
 	end := h.Ledger.Now().Add(time.Hour).UTC().Truncate(time.Microsecond)
-	key := apitest.Run(t, h, api.Do.CreateKey, apitest.At(), api.NewRegionKey{
+	key := apitest.Run(t, h, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{
 		NewKey: api.NewKey{Name: " Payroll ", Rights: []string{"people:read"}, Expires: &end}, Organizations: []string{"acme"},
 	})
-	link := apitest.Run(t, h, api.Do.CreateSetupLink, apitest.At(id), api.NewSetupLink{Steps: []string{"sign-in", "domains", "sign-in"}, ReturnURL: "https://product.example/"})
-	h.Ledger.Must("", &command.TouchTokens{Uses: []command.TokenUse{{ID: directory.TokenID(key.ID), At: directory.Time(h.Ledger.Now().UnixMicro()), IP: "192.0.2.1"}}})
-	h.reload(t)
-	keys := apitest.Run(t, h, api.Do.ListKeys, apitest.At()).Keys
+	link := apitest.Run(t, h, api.Do.CreateSetupLink, apitest.AsOperator(id), api.NewSetupLink{Steps: []string{"sign-in", "domains", "sign-in"}, ReturnURL: "https://product.example/"})
+	h.Ledger.MustApply("", &command.TouchTokens{Uses: []command.TokenUse{{ID: directory.TokenID(key.ID), At: directory.Time(h.Ledger.Now().UnixMicro()), IP: "192.0.2.1"}}})
+	h.reloadFromSnapshot(t)
+	keys := apitest.Run(t, h, api.Do.ListKeys, apitest.AsOperator()).Keys
 	if len(keys) != 1 || keys[0].LastUsed == nil || keys[0].LastIP != "192.0.2.1" {
 		t.Fatalf("keys %+v", keys)
 	}
-	kept := keys[0]
-	if kept.LastUsed, kept.LastIP = nil, ""; !reflect.DeepEqual(kept, key.Key) {
-		t.Errorf("key %+v, was %+v", kept, key.Key)
+	restored := keys[0]
+	if restored.LastUsed, restored.LastIP = nil, ""; !reflect.DeepEqual(restored, key.Key) {
+		t.Errorf("key %+v, was %+v", restored, key.Key)
 	}
-	if kept.Name != "Payroll" || !kept.Expires.Equal(end) || !reflect.DeepEqual(kept.Organizations, []string{id}) {
-		t.Errorf("key %+v", kept)
+	if restored.Name != "Payroll" || !restored.Expires.Equal(end) || !reflect.DeepEqual(restored.Organizations, []string{id}) {
+		t.Errorf("key %+v", restored)
 	}
-	links := apitest.Run(t, h, api.Do.ListSetupLinks, apitest.At(id)).Links
+	links := apitest.Run(t, h, api.Do.ListSetupLinks, apitest.AsOperator(id)).Links
 	if len(links) != 1 || !reflect.DeepEqual(links[0], link.SetupLink) || !reflect.DeepEqual(links[0].Steps, []string{"domains", "sign-in"}) ||
 		links[0].Expires.Sub(links[0].Created).Round(time.Minute) != 14*24*time.Hour {
 		t.Errorf("links %+v, was %+v", links, link.SetupLink)
@@ -41,55 +41,55 @@ func TestKeys_areKept(t *testing.T) {
 }
 
 // What an owner made is marked once the owner is none any more.
-func TestKeys_makerLeft(t *testing.T) {
+func TestKeys_flaggedWhenCreatorLosesAccess(t *testing.T) {
 	h := newHarness(t)
-	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "Acme", Domains: []string{"acme.example"},
 	}}).ID
-	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.At(id), api.NewUser{Email: "ann@acme.example"}).ID
-	apitest.Run(t, h, api.Do.GiveRole, apitest.At(id, ann, "owner"), api.RoleGiven{})
-	as := apitest.AsOwner(id)
-	as.Actor = "user:" + ann
-	apitest.Run(t, h, api.Do.CreateOrganizationKey, as, api.NewKey{Name: "x", Rights: []string{"people:read"}})
-	left := func() bool {
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(id), api.NewUser{Email: "ann@acme.example"}).ID
+	apitest.Run(t, h, api.Do.GiveRole, apitest.AsOperator(id, ann, "owner"), api.RoleGiven{})
+	call := apitest.AsOwner(id)
+	call.Actor = "user:" + ann
+	apitest.Run(t, h, api.Do.CreateOrganizationKey, call, api.NewKey{Name: "x", Rights: []string{"people:read"}})
+	flagged := func() bool {
 		t.Helper()
-		return apitest.Run(t, h, api.Do.ListOrganizationKeys, apitest.At(id)).Keys[0].MakerLeft
+		return apitest.Run(t, h, api.Do.ListOrganizationKeys, apitest.AsOperator(id)).Keys[0].MakerLeft
 	}
-	if left() {
+	if flagged() {
 		t.Error("she is an owner")
 	}
-	apitest.Run(t, h, api.Do.TakeRole, apitest.At(id, ann, "owner"))
-	if !left() {
+	apitest.Run(t, h, api.Do.TakeRole, apitest.AsOperator(id, ann, "owner"))
+	if !flagged() {
 		t.Error("she is no owner")
 	}
-	apitest.Run(t, h, api.Do.GiveRole, apitest.At(id, ann, "owner"), api.RoleGiven{})
-	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(id, ann))
-	if !left() {
+	apitest.Run(t, h, api.Do.GiveRole, apitest.AsOperator(id, ann, "owner"), api.RoleGiven{})
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(id, ann))
+	if !flagged() {
 		t.Error("she is deleted")
 	}
 }
 
 // What a key makes ends with it, and may be told to end sooner, not later.
-func TestKeys_outliveNobody(t *testing.T) {
+func TestKeys_cannotOutliveCreator(t *testing.T) {
 	h := newHarness(t)
 	now := h.Ledger.Now()
 	in := func(d time.Duration) *time.Time { at := now.Add(d).UTC().Truncate(time.Microsecond); return &at }
-	made := apitest.Run(t, h, api.Do.CreateKey, apitest.At(), api.NewRegionKey{NewKey: api.NewKey{Name: "x", Rights: []string{"keys:write"}, Expires: in(time.Hour)}})
-	as, err := h.CallerByKey(t.Context(), string(made.Secret), "192.0.2.1")
+	parent := apitest.Run(t, h, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{NewKey: api.NewKey{Name: "x", Rights: []string{"keys:write"}, Expires: in(time.Hour)}})
+	caller, err := h.CallerByKey(t.Context(), string(parent.Secret), "192.0.2.1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	child := api.NewRegionKey{NewKey: api.NewKey{Name: "y", Rights: []string{"keys:read"}}}
-	if got := apitest.Run(t, h, api.Do.CreateKey, api.At{Caller: as}, child); !got.Expires.Equal(made.Expires) {
-		t.Errorf("it ends at %s, its maker at %s", got.Expires, made.Expires)
+	if got := apitest.Run(t, h, api.Do.CreateKey, api.Call{Caller: caller}, child); !got.Expires.Equal(parent.Expires) {
+		t.Errorf("it ends at %s, its maker at %s", got.Expires, parent.Expires)
 	}
 	child.Expires = in(2 * time.Hour)
-	apitest.WantRefusal(t, h, api.Do.CreateKey, api.At{Caller: as}, directory.KindInvalid, "expires_at", child)
+	apitest.WantRejected(t, h, api.Do.CreateKey, api.Call{Caller: caller}, directory.KindInvalid, "expires_at", child)
 	h.Ledger.Advance(time.Hour)
-	if _, err := h.CallerByKey(t.Context(), string(made.Secret), ""); directory.KindOf(err) != directory.KindUnauthenticated {
+	if _, err := h.CallerByKey(t.Context(), string(parent.Secret), ""); directory.KindOf(err) != directory.KindUnauthenticated {
 		t.Errorf("after its end: %v", err)
 	}
-	if keys := apitest.Run(t, h, api.Do.ListKeys, apitest.At()).Keys; len(keys) != 0 {
+	if keys := apitest.Run(t, h, api.Do.ListKeys, apitest.AsOperator()).Keys; len(keys) != 0 {
 		t.Errorf("keys %+v", keys)
 	}
 }

@@ -19,73 +19,73 @@ const maxCascadeRounds = 10
 
 // revokeKey removes a key of any kind; every node refuses it, and the browsers that it opened, as soon as it has applied the command.
 // Errors: KindNotFound; with Cascade only if the key has no descendants either, so that a cascade that failed halfway can be repeated.
-func (s *Service) revokeKey(ctx context.Context, at api.At, in api.KeyRevocation) (api.None, error) {
-	_, err := s.Propose(ctx, at, &command.DeleteKey{ID: directory.KeyID(at.ID)})
+func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevocation) (api.None, error) {
+	_, err := s.Propose(ctx, call, &command.DeleteKey{ID: directory.KeyID(call.ID)})
 	if in.Cascade && directory.KindOf(err) == directory.KindNotFound {
-		_, err = s.listKeyDescendants(ctx, at, api.None{})
+		_, err = s.listKeyDescendants(ctx, call, api.None{})
 	}
 	if !in.Cascade || err != nil {
 		return api.None{}, err
 	}
-	return api.None{}, s.revokeDescendants(ctx, at)
+	return api.None{}, s.revokeDescendants(ctx, call)
 }
 
 // revokeDescendants revokes what descends from the key at.ID, creators last. A key that cannot be revoked, as in a frozen
 // organization, does not stop the others.
-func (s *Service) revokeDescendants(ctx context.Context, at api.At) error {
-	ancestors := map[string]bool{directory.ActorKeyPrefix + at.ID: true}
+func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
+	ancestors := map[string]bool{directory.ActorKeyPrefix + call.ID: true}
 	for range maxCascadeRounds {
 		view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
 			return err
 		}
-		keys := s.descendants(view, at, ancestors)
+		keys := s.findDescendants(view, call, ancestors)
 		if len(keys) == 0 {
 			return nil
 		}
-		var failure error
+		var firstErr error
 		for _, key := range slices.Backward(keys) {
 			ancestors[directory.ActorKeyPrefix+string(key.ID)] = true
-			_, err := s.Propose(ctx, api.At{Caller: at.Caller, Organization: string(key.Organization)}, &command.DeleteKey{ID: key.ID})
+			_, err := s.Propose(ctx, api.Call{Caller: call.Caller, Organization: string(key.Organization)}, &command.DeleteKey{ID: key.ID})
 			switch {
 			case err == nil || directory.KindOf(err) == directory.KindNotFound:
 			case len(key.Creators) == 0:
 				// Below level 10 only its creator links a key to the others, so the creator stays until the request is repeated.
 				return err
 			default:
-				failure = cmp.Or(failure, err)
+				firstErr = cmp.Or(firstErr, err)
 			}
 		}
-		if failure != nil {
-			return failure
+		if firstErr != nil {
+			return firstErr
 		}
 	}
 	return directory.Unavailable(time.Second, nil, "keys are still being created; repeat the request")
 }
 
 // listKeyDescendants returns the keys and links that a key created, directly or not. Errors: KindNotFound if there is neither.
-func (s *Service) listKeyDescendants(ctx context.Context, at api.At, _ api.None) (api.KeyDescendants, error) {
+func (s *Service) listKeyDescendants(ctx context.Context, call api.Call, _ api.None) (api.KeyDescendants, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
-	if err == nil && at.Organization != "" {
-		_, err = ledger.FindOrganization(view, at)
+	if err == nil && call.Organization != "" {
+		_, err = ledger.FindOrganization(view, call)
 	}
 	if err != nil {
 		return api.KeyDescendants{}, err
 	}
-	keys := s.descendants(view, at, map[string]bool{directory.ActorKeyPrefix + at.ID: true})
-	if _, exists := view.Key(directory.OrganizationID(at.Organization), directory.KeyID(at.ID)); !exists && (len(keys) == 0 || existsAnywhere(view, at.ID)) {
-		return api.KeyDescendants{}, ledger.NotFound("key", at.ID)
+	keys := s.findDescendants(view, call, map[string]bool{directory.ActorKeyPrefix + call.ID: true})
+	if _, exists := view.Key(directory.OrganizationID(call.Organization), directory.KeyID(call.ID)); !exists && (len(keys) == 0 || existsAnywhere(view, call.ID)) {
+		return api.KeyDescendants{}, ledger.NotFound("key", call.ID)
 	}
 	return api.KeyDescendants{Descendants: collections.Map(keys, func(k *directory.Key) api.KeyDescendant {
 		creators := view.CreatorsOf(k)
-		shown := api.KeyDescendant{ID: string(k.ID), Kind: "program", Name: k.Name, Creator: creators[len(creators)-1], Expires: k.Expires.UTC()}
-		if k.Kind == directory.KeyOfGuest {
-			shown.Kind = "setup_link"
+		out := api.KeyDescendant{ID: string(k.ID), Kind: "program", Name: k.Name, Creator: creators[len(creators)-1], Expires: k.Expires.UTC()}
+		if k.Kind == directory.KeySetupLink {
+			out.Kind = "setup_link"
 		}
 		if o, ok := view.Organization(k.Organization); ok {
-			shown.Organization = o.Record().Slug
+			out.Organization = o.Record().Slug
 		}
-		return shown
+		return out
 	})}, nil
 }
 
@@ -99,17 +99,17 @@ func existsAnywhere(view *state.View, id string) bool {
 	return false
 }
 
-// descendants returns the valid keys that descend from one of the actors, each after its creator. A request about an organization finds
+// findDescendants returns the valid keys that descend from one of the actors, each after its creator. A request about an organization finds
 // only its keys. Those of an organization that has moved away are left out: here they only lead to its new address.
-func (s *Service) descendants(view *state.View, at api.At, ancestors map[string]bool) []*directory.Key {
+func (s *Service) findDescendants(view *state.View, call api.Call, ancestors map[string]bool) []*directory.Key {
 	candidates := view.AllKeys()
-	if at.Organization != "" {
-		candidates = view.KeysOf(directory.OrganizationID(at.Organization))
+	if call.Organization != "" {
+		candidates = view.KeysOf(directory.OrganizationID(call.Organization))
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
 	keys := slices.Collect(collections.Filter(candidates, func(k *directory.Key) bool {
-		_, here := view.Organization(k.Organization)
-		return (here || k.Organization == "") && !k.Expired(now) &&
+		_, exists := view.Organization(k.Organization)
+		return (exists || k.Organization == "") && !k.Expired(now) &&
 			slices.ContainsFunc(view.CreatorsOf(k), func(actor string) bool { return ancestors[actor] })
 	}))
 	slices.SortStableFunc(keys, func(a, b *directory.Key) int {

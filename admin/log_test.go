@@ -13,25 +13,25 @@ import (
 	"domicile/internal/api"
 )
 
-// events returns what the audit log has for a query, newest first.
-func (h *harness) events(t *testing.T, org string, q api.AuditQuery) (events []string) {
+// auditEvents returns what the audit log has for a query, newest first.
+func (h *harness) auditEvents(t *testing.T, org string, q api.AuditQuery) (events []string) {
 	t.Helper()
-	for _, row := range apitest.Run(t, h, api.Do.ListAudit, apitest.At(org), q).Rows {
+	for _, row := range apitest.Run(t, h, api.Do.ListAudit, apitest.AsOperator(org), q).Rows {
 		events = append(events, row.Event)
 	}
 	return events
 }
 
 // Who did what to whom is found by day, by any name of a person, and by what happened; also people who are gone, or were never let in.
-func TestField_console13_search(t *testing.T) {
+func TestLogs_searchByUserDateAndEvent(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	h.Ledger.Stop(time.Date(2030, 1, 30, 12, 0, 0, 0, time.UTC))
-	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann.lee@acme.example", DisplayName: "Ann Lee"})
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann.lee@acme.example", DisplayName: "Ann Lee"})
 	h.Ledger.Advance(24 * time.Hour)
-	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, ann.ID), api.UserDeletion{})
-	h.Ledger.Must(directory.OrganizationID(org), &command.RecordRefusals{Rows: []directory.SignIn{
-		{Way: directory.WayProvider, Reason: "not_provisioned", Reference: "4F2A9C01", Email: "eve@acme.example"},
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, ann.ID), api.UserDeletion{})
+	h.Ledger.MustApply(directory.OrganizationID(org), &command.RecordRefusals{Rows: []directory.SignIn{
+		{Method: directory.SignInProvider, Reason: "not_provisioned", Reference: "4F2A9C01", Email: "eve@acme.example"},
 	}})
 	for name, c := range map[string]struct {
 		query api.AuditQuery
@@ -52,26 +52,26 @@ func TestField_console13_search(t *testing.T) {
 		"by what changed":   {api.AuditQuery{Search: "display_name"}, []string{"user.deleted", "user.invited"}},
 		"by a whole letter": {api.AuditQuery{User: "Ann Lee <ann.lee@acme.example>"}, []string{"user.deleted", "user.invited"}},
 	} {
-		if got := h.events(t, org, c.query); !slices.Equal(got, c.want) {
+		if got := h.auditEvents(t, org, c.query); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
-	apitest.WantRefusal(t, h, api.Do.ListAudit, apitest.At(org), directory.KindInvalid, "since", api.AuditQuery{Period: api.Period{Since: "yesterdy"}})
-	apitest.WantRefusal(t, h, api.Do.ListSyncLog, apitest.At(org), directory.KindInvalid, "until", api.SyncQuery{Period: api.Period{Since: "2030-02-01", Until: "2030-01-01"}})
-	for _, asked := range []string{"EVE@acme.example", "eve"} {
-		if rows := apitest.Run(t, h, api.Do.ListSignIns, apitest.At(org), api.SignInQuery{User: asked}).Rows; len(rows) != 1 || rows[0].Email != "eve@acme.example" {
-			t.Errorf("%s finds %+v", asked, rows)
+	apitest.WantRejected(t, h, api.Do.ListAudit, apitest.AsOperator(org), directory.KindInvalid, "since", api.AuditQuery{Period: api.Period{Since: "yesterdy"}})
+	apitest.WantRejected(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), directory.KindInvalid, "until", api.SyncQuery{Period: api.Period{Since: "2030-02-01", Until: "2030-01-01"}})
+	for _, query := range []string{"EVE@acme.example", "eve"} {
+		if rows := apitest.Run(t, h, api.Do.ListSignIns, apitest.AsOperator(org), api.SignInQuery{User: query}).Rows; len(rows) != 1 || rows[0].Email != "eve@acme.example" {
+			t.Errorf("%s finds %+v", query, rows)
 		}
 	}
-	for asked, want := range map[string]int{"ann lee": 2, "ann.lee@acme.example": 2, "eve": 0} {
-		if rows := apitest.Run(t, h, api.Do.ListSyncLog, apitest.At(org), api.SyncQuery{User: asked}).Rows; len(rows) != want {
-			t.Errorf("the sync log has %d rows about %s, want %d", len(rows), asked, want)
+	for query, want := range map[string]int{"ann lee": 2, "ann.lee@acme.example": 2, "eve": 0} {
+		if rows := apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), api.SyncQuery{User: query}).Rows; len(rows) != want {
+			t.Errorf("the sync log has %d rows about %s, want %d", len(rows), query, want)
 		}
 	}
 }
 
 // What was searched is a file in which every text is a text for a spreadsheet, and the same text again for a program.
-func TestField_console12_file(t *testing.T) {
+func TestSaveSyncLog_writesSpreadsheetSafeCSV(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	names := []string{"=1+1", "+49", "-x", "@SUM(A1)", "'quoted'", "a \"b\", c", "007", "12E45", "Ann", "＝1"}
@@ -80,21 +80,21 @@ func TestField_console12_file(t *testing.T) {
 		rows = append(rows, directory.SyncRow{Resource: "User", Name: name, Status: 409, Detail: "line\r\nbreak"})
 	}
 	for range 40 { // more than a page of the API
-		h.Ledger.Must(directory.OrganizationID(org), &command.AppendSyncLog{Rows: rows})
+		h.Ledger.MustApply(directory.OrganizationID(org), &command.AppendSyncLog{Rows: rows})
 	}
-	var file receiver
-	if err := apitest.Run(t, h, api.Do.SaveSyncLog, apitest.At(org), api.SyncQuery{Paging: api.Paging{PageSize: 1}}).Write(t.Context(), &file); err != nil {
+	var file downloadBuffer
+	if err := apitest.Run(t, h, api.Do.SaveSyncLog, apitest.AsOperator(org), api.SyncQuery{Paging: api.Paging{PageSize: 1}}).Write(t.Context(), &file); err != nil {
 		t.Fatal(err)
 	}
-	text, marked := strings.CutPrefix(file.String(), "\ufeff")
-	if !marked || !strings.Contains(text, "\r\n") {
+	text, hasBOM := strings.CutPrefix(file.String(), "\ufeff")
+	if !hasBOM || !strings.Contains(text, "\r\n") {
 		t.Error("no mark of UTF-8, or no line of RFC 4180")
 	}
 	table, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	if err != nil || len(table) != 1+40*len(names) {
 		t.Fatalf("%d lines, %v", len(table), err)
 	}
-	name, when := slices.Index(table[0], "name"), slices.Index(table[0], "at")
+	name, timeColumn := slices.Index(table[0], "name"), slices.Index(table[0], "at")
 	for i, row := range table[1:] {
 		for _, cell := range row {
 			if cell != "" && strings.ContainsAny(cell[:1], "=+-@\t\r") {
@@ -104,8 +104,8 @@ func TestField_console12_file(t *testing.T) {
 		if want := names[len(names)-1-i%len(names)]; strings.TrimPrefix(row[name], "'") != want {
 			t.Errorf("%q is read as %q", want, row[name])
 		}
-		if !strings.HasSuffix(row[when], "Z") {
-			t.Errorf("a time without its zone: %q", row[when])
+		if !strings.HasSuffix(row[timeColumn], "Z") {
+			t.Errorf("a time without its zone: %q", row[timeColumn])
 		}
 	}
 }

@@ -6,44 +6,44 @@ import (
 	"domicile/internal/api"
 )
 
-// Bound implements api.Runner. Every caller's permission is checked here, whether it is the API, a page or a background job. Errors:
+// Authorize implements api.Runner. Every caller's permission is checked here, whether it is the API, a page or a background job. Errors:
 // KindForbidden, and KindNotFound for organizations that are not the caller's.
-func (s *Service) Bound(operation api.Row, at api.At) (api.Bound, error) {
-	if err := Allow(at, operation.Need); err != nil {
-		return api.Bound{}, err
+func (s *Service) Authorize(operation api.Spec, call api.Call) (api.Handler, error) {
+	if err := Allow(call, operation.Permission); err != nil {
+		return api.Handler{}, err
 	}
 	return s.operations[operation.ID], nil
 }
 
 // Allow refuses callers that may not do what has this need. Operations ask it themselves; somebody who has a request to read first may
 // ask it before.
-func Allow(at api.At, need api.Need) error {
-	region := at.Organization == ""
-	listsOrganizations := region && need.Right == "organizations:read" // and leaves out what a key is not for
+func Allow(call api.Call, need api.Permission) error {
+	region := call.Organization == ""
+	listsOrganizations := region && need.Scope == "organizations:read" // and leaves out what a key is not for
 	switch {
-	case region && at.Caller.Organization != "":
-		return onlyOperator()
-	case region && len(at.Organizations) > 0 && !listsOrganizations:
+	case region && call.Caller.Organization != "":
+		return operatorOnlyError()
+	case region && len(call.Organizations) > 0 && !listsOrganizations:
 		return directory.Errorf(directory.KindForbidden, "", "this key is limited to some organizations, and this is about the region")
-	case !region && !at.ActsIn(at.Organization), region && at.Authority != api.Operator:
-		return ledger.OrganizationNotFound(directory.OrganizationID(at.Organization))
-	case at.May(need):
+	case !region && !call.CanAccess(call.Organization), region && call.Authority != api.Operator:
+		return ledger.OrganizationNotFound(directory.OrganizationID(call.Organization))
+	case call.Can(need):
 		return nil
-	case at.Authority.May(need.Least) && at.Guest:
+	case call.Authority.AtLeast(need.MinAuthority) && call.Guest:
 		return directory.Errorf(directory.KindForbidden, "", "you cannot do this with a setup link: ask an owner of the organization")
-	case at.Authority.May(need.Least):
-		return directory.Errorf(directory.KindForbidden, "", "this key has not the right %s", need.Right)
-	case at.Authority == api.BreakGlass && api.Owner.May(need.Least):
+	case call.Authority.AtLeast(need.MinAuthority):
+		return directory.Errorf(directory.KindForbidden, "", "this key has not the right %s", need.Scope)
+	case call.Authority == api.BreakGlass && api.Owner.AtLeast(need.MinAuthority):
 		return directory.Errorf(directory.KindForbidden, "", "a break-glass session may change the settings of sign-in only")
-	case need.Least == api.Administrator:
+	case need.MinAuthority == api.Administrator:
 		return directory.Errorf(directory.KindForbidden, "", "only the organization's owners and administrators may do this")
-	case api.Owner.May(need.Least):
+	case api.Owner.AtLeast(need.MinAuthority):
 		return directory.Errorf(directory.KindForbidden, "", "only the organization's owners may do this")
 	default:
-		return onlyOperator()
+		return operatorOnlyError()
 	}
 }
 
-func onlyOperator() error {
+func operatorOnlyError() error {
 	return directory.Errorf(directory.KindForbidden, "", "only the operator of the service may do this")
 }

@@ -8,9 +8,9 @@ import (
 )
 
 // Operations lists those of the API that the console and its parts run, each with its method.
-func (s *Service) Operations() []api.Bound {
+func (s *Service) Operations() []api.Handler {
 	do := api.Do
-	return slices.Concat(s.access.Operations(), s.connections.Operations(), s.Events.Operations(), s.Webhooks.Operations(), []api.Bound{
+	return slices.Concat(s.access.Operations(), s.connections.Operations(), s.Events.Operations(), s.Webhooks.Operations(), []api.Handler{
 		api.Bind(do.GetSettings, s.getSettings), api.Bind(do.PutSettings, s.putSettings), api.Bind(do.ListMembers, s.listMembers), api.Bind(do.RemoveMember, s.removeMember),
 		api.Bind(do.AllowMember, s.allowMember), api.Bind(do.KeepMember, s.keepMember),
 		api.Bind(do.TransferLeader, s.transferLeader), api.Bind(do.GetQuiet, s.getQuiet), api.Bind(do.EndQuiet, s.endQuiet),
@@ -43,9 +43,9 @@ func (s *Service) Operations() []api.Bound {
 		api.Bind(do.EndAllSessions, s.endAllSessions), api.Bind(do.EndSession, s.endSession), api.Bind(do.EndUserSessions, ledger.WithOrganization(s.Ledger, s.endUserSessions)),
 		api.Bind(do.ListLinks, s.listLinks), api.Bind(do.ListUserLinks, s.listUserLinks), api.Bind(do.DeleteLinks, s.deleteLinks), api.Bind(do.DeleteLink, s.deleteLink),
 		api.Bind(do.StopRequiringSSO, s.stopRequiringSSO),
-		api.Bind(do.ReviewRequests, s.reviewRequests), api.Bind(do.RequestDirectorySync, s.stepSync(syncRequest)),
-		api.Bind(do.WithdrawDirectorySync, s.stepSync(syncWithdraw)), api.Bind(do.ReturnDirectorySync, s.reviewSync(syncReturn)),
-		api.Bind(do.ApproveDirectorySync, s.reviewSync(syncApprove)), api.Bind(do.ActivateDirectorySync, s.stepSync(syncActivate)),
+		api.Bind(do.ReviewRequests, s.reviewRequests), api.Bind(do.RequestDirectorySync, s.syncStepMethod(syncRequest)),
+		api.Bind(do.WithdrawDirectorySync, s.syncStepMethod(syncWithdraw)), api.Bind(do.ReturnDirectorySync, s.syncReviewMethod(syncReturn)),
+		api.Bind(do.ApproveDirectorySync, s.syncReviewMethod(syncApprove)), api.Bind(do.ActivateDirectorySync, s.syncStepMethod(syncActivate)),
 		api.Bind(do.ImportPart, s.importPart),
 	})
 }

@@ -11,8 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-// least says a second time who may do what, so that nothing is opened to more people by a slip in one place.
-var least = map[api.Authority]string{
+// operationsByAuthority says a second time who may do what, so that nothing is opened to more people by a slip in one place.
+var operationsByAuthority = map[api.Authority]string{
 	api.Operator: `lookUpDomain listRegionEvents createRegionWebhook listRegionWebhooks getRegionWebhook updateRegionWebhook deleteRegionWebhook
 		rotateRegionWebhookSecret finishRegionWebhookRotation replayRegionWebhook testRegionWebhook listRoles getRole getSettings putSettings
 		createOrganization listOrganizations deleteOrganization createApplication listApplications getApplication updateApplication
@@ -46,33 +46,33 @@ func TestOperations(t *testing.T) {
 	h := newHarness(t)
 	const mine, theirs = "mine", "theirs" // nothing is looked up for those who may not ask
 	listed := 0
-	for _, o := range wantingRights() {
+	for _, o := range protectedOperations() {
 		t.Run(o.ID, func(t *testing.T) {
-			if !slices.Contains(strings.Fields(least[o.Least]), o.ID) {
-				t.Fatalf("authority %d may do it, and this test does not say so", o.Least)
+			if !slices.Contains(strings.Fields(operationsByAuthority[o.MinAuthority]), o.ID) {
+				t.Fatalf("authority %d may do it, and this test does not say so", o.MinAuthority)
 			}
 			listed++
-			refused := func(at api.At, kind directory.Kind) {
+			wantRejected := func(call api.Call, kind directory.Kind) {
 				t.Helper()
-				_, err := h.Bound(o, at)
+				_, err := h.Authorize(o, call)
 				apitest.WantError(t, err, kind, "")
 			}
-			refused(api.At{}, directory.KindNotFound)
+			wantRejected(api.Call{}, directory.KindNotFound)
 			for other := range api.Operator {
 				caller := api.Caller{Authority: other, Organization: mine}
-				refused(api.At{Caller: caller, Organization: theirs}, directory.KindNotFound)
-				if !other.May(o.Least) {
-					refused(api.At{Caller: caller, Organization: mine}, directory.KindForbidden)
+				wantRejected(api.Call{Caller: caller, Organization: theirs}, directory.KindNotFound)
+				if !other.AtLeast(o.MinAuthority) {
+					wantRejected(api.Call{Caller: caller, Organization: mine}, directory.KindForbidden)
 				}
 			}
 		})
 	}
-	if want := len(strings.Fields(strings.Join(slices.Collect(maps.Values(least)), " "))); listed != want {
+	if want := len(strings.Fields(strings.Join(slices.Collect(maps.Values(operationsByAuthority)), " "))); listed != want {
 		t.Errorf("%d operations are there, and %d are in the list of this test", listed, want)
 	}
 }
 
-// wantingRights lists the operations but for those that people run about themselves.
-func wantingRights() []api.Row {
-	return slices.DeleteFunc(slices.Clone(api.Rows()), func(o api.Row) bool { return o.Right == "" })
+// protectedOperations lists the operations but for those that people run about themselves.
+func protectedOperations() []api.Spec {
+	return slices.DeleteFunc(slices.Clone(api.Specs()), func(o api.Spec) bool { return o.Scope == "" })
 }

@@ -27,39 +27,39 @@ type Operator interface {
 }
 
 // listMembers returns the nodes of the region as this node knows them and finds them, also while there is no leader.
-func (s *Service) listMembers(ctx context.Context, _ api.At, _ api.None) (api.Members, error) {
-	shown := api.Members{Members: collections.Map(s.deps.Operator.Survey(ctx), showMember)}
+func (s *Service) listMembers(ctx context.Context, _ api.Call, _ api.None) (api.Members, error) {
+	out := api.Members{Members: collections.Map(s.deps.Operator.Survey(ctx), toAPIMember)}
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return shown, nil //nolint:nilerr // who looks for the fault needs the nodes most
+		return out, nil //nolint:nilerr // who looks for the fault needs the nodes most
 	}
 	for node := range view.KnownNodes() {
 		if node.Removed != 0 {
-			shown.Removed = append(shown.Removed, api.RemovedMember{Node: node.Name, Removed: node.Removed.UTC(), By: node.Actor})
+			out.Removed = append(out.Removed, api.RemovedMember{Node: node.Name, Removed: node.Removed.UTC(), By: node.Actor})
 		}
 	}
-	return shown, nil
+	return out, nil
 }
 
 // allowMember lets a node join again that was removed. The error is KindNotFound where none of this name was.
-func (s *Service) allowMember(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	_, err := s.Propose(ctx, at, &command.AllowNode{Name: at.ID})
+func (s *Service) allowMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, call, &command.AllowNode{Name: call.ID})
 	return api.None{}, err
 }
 
 // removeMember takes a node out of the region, by its id or its node name, until allowMember. The error is KindNotFound, or
 // KindConflict where those that remain could not go on.
-func (s *Service) removeMember(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	return api.None{}, s.deps.Operator.Remove(ctx, at.ID, at.Caller.Actor)
+func (s *Service) removeMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	return api.None{}, s.deps.Operator.Remove(ctx, call.ID, call.Caller.Actor)
 }
 
-func (s *Service) keepMember(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	return api.None{}, s.deps.Operator.Keep(ctx, at.ID, at.Caller.Actor)
+func (s *Service) keepMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	return api.None{}, s.deps.Operator.Keep(ctx, call.ID, call.Caller.Actor)
 }
 
 // transferLeader makes another node the leader: a certain one, by its id or its node name, or any. The error is KindNotFound, or
 // KindConflict where no such node may lead.
-func (s *Service) transferLeader(ctx context.Context, _ api.At, in api.Successor) (api.None, error) {
+func (s *Service) transferLeader(ctx context.Context, _ api.Call, in api.LeaderTransfer) (api.None, error) {
 	if in.To == nil {
 		return api.None{}, s.deps.Operator.HandOver(ctx, "")
 	}
@@ -69,13 +69,13 @@ func (s *Service) transferLeader(ctx context.Context, _ api.At, in api.Successor
 	return api.None{}, s.deps.Operator.HandOver(ctx, *in.To)
 }
 
-func showMember(m directory.Member) api.Member {
-	shown := api.Member{
+func toAPIMember(m directory.Member) api.Member {
+	out := api.Member{
 		ID: m.ID, Node: m.Node, Address: m.Address, Voter: m.Voter, Leader: m.Leader, Self: m.Self, State: m.State, Version: m.Version,
 		Seq: m.Seq, DiskFree: m.DiskFree, DiskSize: m.DiskSize, DiskFull: m.DiskFull, Issuer: m.Issuer, Divergence: string(m.Divergence),
 	}
 	if !m.Certificate.IsZero() {
-		shown.Certificate = &m.Certificate
+		out.Certificate = &m.Certificate
 	}
-	return shown
+	return out
 }

@@ -10,21 +10,21 @@ import (
 
 func TestMembers(t *testing.T) {
 	h := newHarness(t)
-	leads := func(want string) {
+	wantLeader := func(want string) {
 		t.Helper()
-		for _, member := range apitest.Run(t, h, api.Do.ListMembers, apitest.At()).Members {
+		for _, member := range apitest.Run(t, h, api.Do.ListMembers, apitest.AsOperator()).Members {
 			if member.Leader != (member.Node == want) {
 				t.Fatalf("%s leads: %t", member.Node, member.Leader)
 			}
 		}
 	}
-	leads("us-1")
-	apitest.Run(t, h, api.Do.TransferLeader, apitest.At())
-	leads("us-2")
-	apitest.Run(t, h, api.Do.TransferLeader, apitest.At(), api.Successor{To: new("us-1")})
-	leads("us-1")
-	apitest.WantRefusal(t, h, api.Do.TransferLeader, apitest.At(), directory.KindInvalid, "to", api.Successor{To: new("")})
-	apitest.WantRefusal(t, h, api.Do.RemoveMember, apitest.At("", "us-9"), directory.KindNotFound, "")
-	apitest.Run(t, h, api.Do.RemoveMember, apitest.At("", "us-1"))
-	apitest.WantRefusal(t, h, api.Do.RemoveMember, apitest.At("", "us-2"), directory.KindConflict, "")
+	wantLeader("us-1")
+	apitest.Run(t, h, api.Do.TransferLeader, apitest.AsOperator())
+	wantLeader("us-2")
+	apitest.Run(t, h, api.Do.TransferLeader, apitest.AsOperator(), api.LeaderTransfer{To: new("us-1")})
+	wantLeader("us-1")
+	apitest.WantRejected(t, h, api.Do.TransferLeader, apitest.AsOperator(), directory.KindInvalid, "to", api.LeaderTransfer{To: new("")})
+	apitest.WantRejected(t, h, api.Do.RemoveMember, apitest.AsOperator("", "us-9"), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.RemoveMember, apitest.AsOperator("", "us-1"))
+	apitest.WantRejected(t, h, api.Do.RemoveMember, apitest.AsOperator("", "us-2"), directory.KindConflict, "")
 }

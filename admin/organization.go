@@ -34,24 +34,24 @@ func (s *Service) scimBase(org *directory.Organization) string {
 	return s.deps.Region.SCIMBase(org.ID)
 }
 
-// showOrganization returns an organization with the addresses that its people need.
-func (s *Service) showOrganization(org *directory.Organization) api.Organization {
-	shown := api.Organization{
-		ID: string(org.ID), Slug: org.Slug, OrganizationFields: chosenOfOrganization(org), SCIMBase: s.scimBase(org), SCIMNote: org.SCIMNote,
+// toAPIOrganization returns an organization with the addresses that its people need.
+func (s *Service) toAPIOrganization(org *directory.Organization) api.Organization {
+	out := api.Organization{
+		ID: string(org.ID), Slug: org.Slug, OrganizationFields: toAPIOrganizationFields(org), SCIMBase: s.scimBase(org), SCIMNote: org.SCIMNote,
 		LoginURL: s.deps.Region.LoginURL + "/" + org.Slug, Created: org.Created.UTC(), Modified: org.Modified.UTC(),
 	}
-	shown.Principal, shown.SignIn.SessionLifetime = org.PrincipalName(), seconds(org.SignIn.Lifetime())
-	return shown
+	out.Principal, out.SignIn.SessionLifetime = org.PrincipalName(), toSeconds(org.SignIn.Lifetime())
+	return out
 }
 
-func chosenOfOrganization(org *directory.Organization) api.OrganizationFields {
+func toAPIOrganizationFields(org *directory.Organization) api.OrganizationFields {
 	fields := api.OrganizationFields{
 		Profile: string(org.Profile), SCIM: org.SCIM.String(), TokenMode: tokenModeMany, DeletePolicy: org.DeletePolicy.String(), Phone: input.PhonePolicyToAPI(org.Phone),
 		SignIn: api.SignInPolicy{
-			SessionLifetime: seconds(org.SignIn.SessionLifetime), SessionIdle: seconds(org.SignIn.SessionIdle), RequireSSO: org.SignIn.RequireSSO,
+			SessionLifetime: toSeconds(org.SignIn.SessionLifetime), SessionIdle: toSeconds(org.SignIn.SessionIdle), RequireSSO: org.SignIn.RequireSSO,
 		},
 	}
-	copyAlike(&fields, &org.OrganizationFields)
+	copyMatchingFields(&fields, &org.OrganizationFields)
 	if org.SingleToken {
 		fields.TokenMode = tokenModeSingle
 	}
@@ -61,14 +61,14 @@ func chosenOfOrganization(org *directory.Organization) api.OrganizationFields {
 	return fields
 }
 
-// chooseForOrganization gives an organization the chosen fields; the slices of the record that it came from are never written.
-func chooseForOrganization(org *directory.Organization, in *api.OrganizationFields) (err error) {
-	copyAlike(&org.OrganizationFields, in)
+// setOrganizationFields gives an organization the chosen fields; the slices of the record that it came from are never written.
+func setOrganizationFields(org *directory.Organization, in *api.OrganizationFields) (err error) {
+	copyMatchingFields(&org.OrganizationFields, in)
 	org.Name, org.Domains = strings.TrimSpace(in.Name), collections.Map(in.Domains, input.FoldDomain)
 	org.Profile = directory.Profile(cmp.Or(in.Profile, string(directory.ProfileInterop)))
 	org.Principal, org.SingleToken = strings.TrimSpace(in.Principal), in.TokenMode == tokenModeSingle
 	org.SignIn = directory.SignInPolicy{
-		SessionLifetime: microseconds(in.SignIn.SessionLifetime), SessionIdle: microseconds(in.SignIn.SessionIdle), RequireSSO: in.SignIn.RequireSSO,
+		SessionLifetime: fromSeconds(in.SignIn.SessionLifetime), SessionIdle: fromSeconds(in.SignIn.SessionIdle), RequireSSO: in.SignIn.RequireSSO,
 	}
 	org.BreakGlass, org.Phone, org.RootEmail = collections.Map(in.BreakGlass, input.FoldAddress), input.PhonePolicy(in.Phone), ""
 	if in.Root != nil {
@@ -85,36 +85,36 @@ func chooseForOrganization(org *directory.Organization, in *api.OrganizationFiel
 	return err
 }
 
-// copyAlike copies the fields that have the same name and type in two structs. Only the others need a line each way.
-func copyAlike[To, From any](to *To, from *From) {
+// copyMatchingFields copies the fields that have the same name and type in two structs. Only the others need a line each way.
+func copyMatchingFields[To, From any](to *To, from *From) {
 	for field, value := range reflect.ValueOf(from).Elem().Fields() {
-		if same := reflect.ValueOf(to).Elem().FieldByName(field.Name); same.CanSet() && same.Type() == field.Type {
-			same.Set(value)
+		if dst := reflect.ValueOf(to).Elem().FieldByName(field.Name); dst.CanSet() && dst.Type() == field.Type {
+			dst.Set(value)
 		}
 	}
 }
 
-// seconds returns a span of ledger time as the API counts it; microseconds returns one of the API as the ledger does.
-func seconds(t directory.Time) int64 { return int64(t) / int64(time.Second/time.Microsecond) }
+// toSeconds returns a span of ledger time as the API counts it; microseconds returns one of the API as the ledger does.
+func toSeconds(t directory.Time) int64 { return int64(t) / int64(time.Second/time.Microsecond) }
 
-func microseconds(seconds int64) directory.Time {
+func fromSeconds(seconds int64) directory.Time {
 	return directory.Time(seconds * int64(time.Second/time.Microsecond))
 }
 
 // createOrganization makes an organization. Somebody who makes it may say that SCIM is active from the beginning. Errors:
 // KindInvalid with the field, KindForbidden for what the plan does not include, KindConflict when the slug or a domain
 // belongs to another organization of the region.
-func (s *Service) createOrganization(ctx context.Context, at api.At, in api.NewOrganization) (api.Organization, error) {
+func (s *Service) createOrganization(ctx context.Context, call api.Call, in api.NewOrganization) (api.Organization, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Organization{}, err
 	}
 	org := directory.Organization{ID: directory.OrganizationID(s.deps.NewID())}
 	org.Slug = in.Slug
-	if err := chooseForOrganization(&org, &in.OrganizationFields); err != nil {
+	if err := setOrganizationFields(&org, &in.OrganizationFields); err != nil {
 		return api.Organization{}, err
 	}
-	if err := beginProvisioning(view.Settings(), &org, in.SCIM != ""); err != nil {
+	if err := initProvisioning(view.Settings(), &org, in.SCIM != ""); err != nil {
 		return api.Organization{}, err
 	}
 	if err := validateOrganization(&org); err != nil {
@@ -123,33 +123,33 @@ func (s *Service) createOrganization(ctx context.Context, at api.At, in api.NewO
 	if err := directory.ValidateBreakGlass(org.BreakGlass, org.Domains); err != nil {
 		return api.Organization{}, err
 	}
-	at.Organization = string(org.ID)
-	result, err := s.Propose(ctx, at, &command.CreateOrganization{OrganizationFields: command.OrganizationFields(org.OrganizationFields)})
+	call.Organization = string(org.ID)
+	result, err := s.Propose(ctx, call, &command.CreateOrganization{OrganizationFields: command.OrganizationFields(org.OrganizationFields)})
 	if err != nil {
 		return api.Organization{}, err
 	}
 	org.Created, org.Modified = result.Created, result.Modified
-	return s.showOrganization(&org), nil
+	return s.toAPIOrganization(&org), nil
 }
 
 // getOrganization finds an organization. Errors: KindNotFound.
-func (s *Service) getOrganization(ctx context.Context, at api.At, _ api.None) (api.Organization, error) {
-	o, err := s.Organization(ctx, at)
+func (s *Service) getOrganization(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.Organization{}, err
 	}
-	shown := s.showOrganization(o.Record())
-	shown.SCIMPath = o.SCIMPath()
-	return shown, nil
+	out := s.toAPIOrganization(o.Record())
+	out.SCIMPath = o.SCIMPath()
+	return out, nil
 }
 
 // listOrganizations returns a page of the organizations in which the caller acts, by id. Those made or deleted between two pages may be missing, never twice.
-func (s *Service) listOrganizations(ctx context.Context, at api.At, in api.OrganizationQuery) (api.Organizations, error) {
+func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.OrganizationQuery) (api.Organizations, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.Organizations{}, err
 	}
-	if after != "" && !organizationID.MatchString(after) {
+	if after != "" && !organizationIDPattern.MatchString(after) {
 		return api.Organizations{}, paging.InvalidToken()
 	}
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
@@ -161,102 +161,102 @@ func (s *Service) listOrganizations(ctx context.Context, at api.At, in api.Organ
 		if in.ReferenceID != nil {
 			o, ok = view.OrganizationByReferenceID(*in.ReferenceID)
 		}
-		if ok && at.ActsIn(string(o.Record().ID)) && (in.Slug == "" || in.Slug == o.Record().Slug) {
-			return api.Organizations{Organizations: []api.Organization{s.showOrganization(o.Record())}}, nil
+		if ok && call.CanAccess(string(o.Record().ID)) && (in.Slug == "" || in.Slug == o.Record().Slug) {
+			return api.Organizations{Organizations: []api.Organization{s.toAPIOrganization(o.Record())}}, nil
 		}
 		return api.Organizations{}, nil
 	}
 	search := directory.Fold(strings.TrimSpace(in.Search))
 	rest := collections.Filter(collections.MapSeq(view.Organizations(), (*state.Organization).Record), func(o *directory.Organization) bool {
-		return string(o.ID) > after && at.ActsIn(string(o.ID)) && mentions(o, search)
+		return string(o.ID) > after && call.CanAccess(string(o.ID)) && organizationMatches(o, search)
 	})
 	page, next := paging.Take(rest, size, func(o *directory.Organization) string { return string(o.ID) })
-	return api.Organizations{NextPage: next, Organizations: collections.Map(page, s.showOrganization)}, nil
+	return api.Organizations{NextPage: next, Organizations: collections.Map(page, s.toAPIOrganization)}, nil
 }
 
-// mentions reports whether an organization has a folded text in its name, slug or a domain, or as its reference id.
-func mentions(o *directory.Organization, text string) bool {
-	return text == "" || strings.Contains(directory.Fold(o.Name), text) || strings.Contains(o.Slug, text) || directory.Fold(o.ReferenceID) == text ||
-		slices.ContainsFunc(o.Domains, func(domain string) bool { return strings.Contains(domain, text) })
+// organizationMatches reports whether an organization has a folded text in its name, slug or a domain, or as its reference id.
+func organizationMatches(o *directory.Organization, query string) bool {
+	return query == "" || strings.Contains(directory.Fold(o.Name), query) || strings.Contains(o.Slug, query) || directory.Fold(o.ReferenceID) == query ||
+		slices.ContainsFunc(o.Domains, func(domain string) bool { return strings.Contains(domain, query) })
 }
 
-// organizationID is what seal.NewID makes.
-var organizationID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+// organizationIDPattern is what seal.NewID makes.
+var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
 // updateOrganization changes the named fields; an owner may change some of them. Errors as for createOrganization, KindNotFound, and
 // KindConflict when SCIM cannot take the step: directory.ProvisioningState.May does not allow it, or sign-in is not live yet.
-func (s *Service) updateOrganization(ctx context.Context, at api.At, in api.Patch[api.OrganizationChange]) (api.Organization, error) {
-	if err := ownersMayName(at.Authority, in.Names()); err != nil {
+func (s *Service) updateOrganization(ctx context.Context, call api.Call, in api.Patch[api.OrganizationChange]) (api.Organization, error) {
+	if err := checkOperatorOnlyFields(call.Authority, in.FieldNames()); err != nil {
 		return api.Organization{}, err
 	}
 	var org directory.Organization
-	err := s.Change(ctx, at, func(view *state.View, o *state.Organization) error {
+	err := s.Change(ctx, call, func(view *state.View, o *state.Organization) error {
 		org = *o.Record()
-		required := org.SignIn.RequireSSO
-		chosen, err := ledger.ApplyPatch(in, api.OrganizationChange{OrganizationFields: chosenOfOrganization(&org)})
+		wasRequired := org.SignIn.RequireSSO
+		patched, err := ledger.ApplyPatch(in, api.OrganizationChange{OrganizationFields: toAPIOrganizationFields(&org)})
 		if err != nil {
 			return err
 		}
-		if err := chooseForOrganization(&org, &chosen.OrganizationFields); err != nil {
+		if err := setOrganizationFields(&org, &patched.OrganizationFields); err != nil {
 			return err
 		}
-		if err := changeProvisioning(view.Settings(), o, &org); err != nil {
+		if err := validateProvisioningChange(view.Settings(), o, &org); err != nil {
 			return err
 		}
 		if err := validateOrganization(&org); err != nil {
 			return err
 		}
-		if err := withholdable(o, org.Withheld); err != nil {
+		if err := validateWithheld(o, org.Withheld); err != nil {
 			return err
 		}
-		if slices.Contains(in.Names(), "break_glass") { // those that are there may stay when their domain goes
+		if slices.Contains(in.FieldNames(), "break_glass") { // those that are there may stay when their domain goes
 			if err := directory.ValidateBreakGlass(org.BreakGlass, org.Domains); err != nil {
 				return err
 			}
 		}
-		if org.SignIn.RequireSSO && !required && at.Authority != api.Operator && o.Federated() && connection.LastSignIn(o) == 0 {
+		if org.SignIn.RequireSSO && !wasRequired && call.Authority != api.Operator && o.HasEnabledConnection() && connection.LastSignIn(o) == 0 {
 			return directory.Errorf(directory.KindConflict, "sign_in.require_sso",
 				"nobody has signed in through the identity provider yet: try that first, or people would be locked out")
 		}
-		result, err := s.Propose(ctx, at, &command.UpdateOrganization{ExpectVersion: org.Version, OrganizationFields: command.OrganizationFields(org.OrganizationFields)})
+		result, err := s.Propose(ctx, call, &command.UpdateOrganization{ExpectVersion: org.Version, OrganizationFields: command.OrganizationFields(org.OrganizationFields)})
 		if err != nil {
 			return err
 		}
 		org.Modified = result.Modified
-		return s.signOutFormer(ctx, at, o, &org)
+		return s.endSessionsOfRemovedAddresses(ctx, call, o, &org)
 	})
 	if err != nil {
 		return api.Organization{}, err
 	}
-	return s.showOrganization(&org), nil
+	return s.toAPIOrganization(&org), nil
 }
 
-// ownersMayName refuses the names of fields that are for the operator.
-func ownersMayName(role api.Authority, names []string) error {
+// checkOperatorOnlyFields refuses the names of fields that are for the operator.
+func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	fields := api.FieldsOf(reflect.TypeFor[api.OrganizationFields](), nil)
 	for _, name := range names {
 		forOwners := slices.ContainsFunc(fields, func(f api.Field) bool { return f.Path == name && f.Tag.Get("may") == "owner" })
-		if role != api.Operator && !forOwners {
+		if authority != api.Operator && !forOwners {
 			return directory.Errorf(directory.KindForbidden, name, "%s is for the operator of the service to change", name)
 		}
 	}
 	return nil
 }
 
-// signOutFormer ends the sessions of those who stood for the organization and do not any more: the root user's when it has
+// endSessionsOfRemovedAddresses ends the sessions of those who stood for the organization and do not any more: the root user's when it has
 // another address, and with them those of break-glass addresses that are gone, because they act as the root user.
-func (s *Service) signOutFormer(ctx context.Context, at api.At, o *state.Organization, next *directory.Organization) error {
+func (s *Service) endSessionsOfRemovedAddresses(ctx context.Context, call api.Call, o *state.Organization, next *directory.Organization) error {
 	root, ok := o.RootUser()
 	if !ok {
 		return nil
 	}
 	for session := range o.SessionsOf(root.Number) {
-		former := session.Kind == directory.SessionBreakGlass && next.AccountKind(session.Email) != directory.AccountBreakGlass ||
+		removed := session.Kind == directory.SessionBreakGlass && next.AccountKind(session.Email) != directory.AccountBreakGlass ||
 			session.Kind == directory.SessionLocal && root.Email() != next.RootEmail
-		if !former {
+		if !removed {
 			continue
 		}
-		if _, err := s.Propose(ctx, at, &command.EndSessions{ID: session.ID, Cause: "address changed"}); err != nil {
+		if _, err := s.Propose(ctx, call, &command.EndSessions{ID: session.ID, Cause: "address changed"}); err != nil {
 			return err
 		}
 	}
@@ -264,19 +264,19 @@ func (s *Service) signOutFormer(ctx context.Context, at api.At, o *state.Organiz
 }
 
 // deleteOrganization removes an organization and everything in it, after saving a copy. Errors: KindNotFound.
-func (s *Service) deleteOrganization(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	return api.None{}, s.recovery.Delete(ctx, at)
+func (s *Service) deleteOrganization(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	return api.None{}, s.recovery.Delete(ctx, call)
 }
 
-// maxPrincipal bounds the name of a connection's principal, in bytes.
-const maxPrincipal = 100
+// maxPrincipalLength bounds the name of a connection's principal, in bytes.
+const maxPrincipalLength = 100
 
-// maxAddress is the longest e-mail address, in bytes (RFC 5321 §4.5.3.1.3 less the angle brackets).
-const maxAddress = 254
+// maxEmailLength is the longest e-mail address, in bytes (RFC 5321 §4.5.3.1.3 less the angle brackets).
+const maxEmailLength = 254
 
 func validateOrganization(org *directory.Organization) error {
-	if len(org.RootEmail) > maxAddress {
-		return directory.Errorf(directory.KindInvalid, "root.email", "an e-mail address has at most %d characters", maxAddress)
+	if len(org.RootEmail) > maxEmailLength {
+		return directory.Errorf(directory.KindInvalid, "root.email", "an e-mail address has at most %d characters", maxEmailLength)
 	}
 	if err := directory.ValidateText("name", org.Name); err != nil {
 		return err
@@ -284,33 +284,33 @@ func validateOrganization(org *directory.Organization) error {
 	if err := directory.ValidateText("scim_principal", org.Principal); err != nil {
 		return err
 	}
-	if len(org.Principal) > maxPrincipal {
-		return directory.Errorf(directory.KindInvalid, "scim_principal", "%s must have at most %d characters", "scim_principal", maxPrincipal)
+	if len(org.Principal) > maxPrincipalLength {
+		return directory.Errorf(directory.KindInvalid, "scim_principal", "%s must have at most %d characters", "scim_principal", maxPrincipalLength)
 	}
 	return org.Validate()
 }
 
 // stopRequiringSSO lets invited people of an organization sign in without its identity provider again. Errors: KindNotFound.
-func (s *Service) stopRequiringSSO(ctx context.Context, at api.At, _ api.None) (api.Organization, error) {
-	at.Authority = api.Owner // as which an emergency address does this one thing
-	return s.changeOrganization(ctx, at, `{"sign_in":{"require_sso":false}}`)
+func (s *Service) stopRequiringSSO(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
+	call.Authority = api.Owner // as which an emergency address does this one thing
+	return s.patchOrganization(ctx, call, `{"sign_in":{"require_sso":false}}`)
 }
 
-func (s *Service) changeOrganization(ctx context.Context, at api.At, document string) (api.Organization, error) {
+func (s *Service) patchOrganization(ctx context.Context, call api.Call, document string) (api.Organization, error) {
 	var patch api.Patch[api.OrganizationChange]
 	if err := patch.UnmarshalJSON([]byte(document)); err != nil {
 		return api.Organization{}, err
 	}
-	return s.updateOrganization(ctx, at, patch)
+	return s.updateOrganization(ctx, call, patch)
 }
 
-// changeOrganizationIn is changeOrganization on another ledger, such as the temporary copy that a preview uses.
-func (s *Service) changeOrganizationIn(ctx context.Context, l ledger.Ledger, at api.At, document string) (api.Organization, error) {
+// patchOrganizationIn is patchOrganization on another ledger, such as the temporary copy that a preview uses.
+func (s *Service) patchOrganizationIn(ctx context.Context, l ledger.Ledger, call api.Call, document string) (api.Organization, error) {
 	deps := s.deps
 	deps.Proposer, deps.Viewer = l.Proposer, l.Viewer
 	other, err := New(deps)
 	if err != nil {
 		return api.Organization{}, err
 	}
-	return other.changeOrganization(ctx, at, document)
+	return other.patchOrganization(ctx, call, document)
 }

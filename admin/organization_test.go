@@ -14,7 +14,7 @@ import (
 
 func TestCreateOrganization(t *testing.T) {
 	h := newHarness(t)
-	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "  Acme Inc. ", Domains: []string{"Acme.Example", "acme.test"}, Root: &api.Root{Email: " Root@Acme.Example "},
 	}})
 	if org.Name != "Acme Inc." || !slices.Equal(org.Domains, []string{"acme.example", "acme.test"}) ||
@@ -24,56 +24,56 @@ func TestCreateOrganization(t *testing.T) {
 	if org.Created.Unix() == 0 || org.Modified != org.Created {
 		t.Fatalf("no stamp: %+v", org)
 	}
-	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org.ID)); got.Slug != "acme" || got.Created != org.Created {
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org.ID)); got.Slug != "acme" || got.Created != org.Created {
 		t.Fatalf("got %+v", got)
 	}
 }
 
-func TestCreateOrganization_refusals(t *testing.T) {
-	type chosen = api.OrganizationFields
+func TestCreateOrganization_rejectsInvalidInput(t *testing.T) {
+	type fields = api.OrganizationFields
 	h := newHarness(t)
-	apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{
-		Slug: "taken", OrganizationFields: chosen{Name: "x", Domains: []string{"taken.example"}},
+	apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+		Slug: "taken", OrganizationFields: fields{Name: "x", Domains: []string{"taken.example"}},
 	})
 	for name, test := range map[string]struct {
 		slug  string
-		in    chosen
+		in    fields
 		kind  directory.Kind
 		field string
 	}{
-		"no slug":         {"", chosen{Name: "x"}, directory.KindInvalid, "slug"},
-		"capital slug":    {"Acme", chosen{Name: "x"}, directory.KindInvalid, "slug"},
-		"long slug":       {strings.Repeat("a", 64), chosen{Name: "x"}, directory.KindInvalid, "slug"},
-		"no name":         {"a", chosen{Name: "  "}, directory.KindInvalid, "name"},
-		"long name":       {"a", chosen{Name: strings.Repeat("x", 201)}, directory.KindInvalid, "name"},
-		"control in name": {"a", chosen{Name: "a\x1b[2J"}, directory.KindInvalid, "name"},
-		"broken UTF-8":    {"a", chosen{Name: "a\xff"}, directory.KindInvalid, "name"},
-		"domain":          {"a", chosen{Name: "x", Domains: []string{"nodots"}}, directory.KindInvalid, "domains"},
-		"domain twice":    {"a", chosen{Name: "x", Domains: []string{"a.b", "A.B"}}, directory.KindInvalid, "domains"},
-		"Kelvin sign":     {"a", chosen{Name: "x", Domains: []string{"\u212aelvin.example"}}, directory.KindInvalid, "domains"},
-		"root":            {"a", chosen{Name: "x", Root: &api.Root{Email: "nobody"}}, directory.KindInvalid, "root.email"},
-		"profile":         {"a", chosen{Name: "x", Profile: "lax"}, directory.KindInvalid, "scim_profile"},
-		"slug taken":      {"taken", chosen{Name: "x"}, directory.KindConflict, "slug"},
-		"domain taken":    {"a", chosen{Name: "x", Domains: []string{"TAKEN.example"}}, directory.KindConflict, "domains"},
+		"no slug":         {"", fields{Name: "x"}, directory.KindInvalid, "slug"},
+		"capital slug":    {"Acme", fields{Name: "x"}, directory.KindInvalid, "slug"},
+		"long slug":       {strings.Repeat("a", 64), fields{Name: "x"}, directory.KindInvalid, "slug"},
+		"no name":         {"a", fields{Name: "  "}, directory.KindInvalid, "name"},
+		"long name":       {"a", fields{Name: strings.Repeat("x", 201)}, directory.KindInvalid, "name"},
+		"control in name": {"a", fields{Name: "a\x1b[2J"}, directory.KindInvalid, "name"},
+		"broken UTF-8":    {"a", fields{Name: "a\xff"}, directory.KindInvalid, "name"},
+		"domain":          {"a", fields{Name: "x", Domains: []string{"nodots"}}, directory.KindInvalid, "domains"},
+		"domain twice":    {"a", fields{Name: "x", Domains: []string{"a.b", "A.B"}}, directory.KindInvalid, "domains"},
+		"Kelvin sign":     {"a", fields{Name: "x", Domains: []string{"\u212aelvin.example"}}, directory.KindInvalid, "domains"},
+		"root":            {"a", fields{Name: "x", Root: &api.Root{Email: "nobody"}}, directory.KindInvalid, "root.email"},
+		"profile":         {"a", fields{Name: "x", Profile: "lax"}, directory.KindInvalid, "scim_profile"},
+		"slug taken":      {"taken", fields{Name: "x"}, directory.KindConflict, "slug"},
+		"domain taken":    {"a", fields{Name: "x", Domains: []string{"TAKEN.example"}}, directory.KindConflict, "domains"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.WantRefusal(t, h, api.Do.CreateOrganization, apitest.At(), test.kind, test.field, api.NewOrganization{Slug: test.slug, OrganizationFields: test.in})
+			apitest.WantRejected(t, h, api.Do.CreateOrganization, apitest.AsOperator(), test.kind, test.field, api.NewOrganization{Slug: test.slug, OrganizationFields: test.in})
 		})
 	}
 }
 
-func TestCreateOrganization_oneOfManyWins(t *testing.T) {
+func TestCreateOrganization_oneConcurrentRequestWins(t *testing.T) {
 	h := newHarness(t)
 	acme := api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme"}}
 	apitest.WantOneWinner(t, directory.KindConflict, "slug", func(int) error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.CreateOrganization, apitest.At(), acme)
+		_, err := api.Run(t.Context(), h.Service, api.Do.CreateOrganization, apitest.AsOperator(), acme)
 		return err
 	})
 }
 
-func TestUpdateOrganization_changesWhatIsGiven(t *testing.T) {
+func TestUpdateOrganization_changesOnlyPatchedFields(t *testing.T) {
 	h := newHarness(t)
-	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
 	}})
 	for _, step := range []struct{ change, want string }{
@@ -83,8 +83,8 @@ func TestUpdateOrganization_changesWhatIsGiven(t *testing.T) {
 		{`{"root": {"email": ""}}`, "Acme 2 [acme.example] {} strict"},
 		{`{"domains": []}`, "Acme 2 [] {} strict"},
 	} {
-		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org.ID), apitest.OrganizationPatch(step.change))
-		got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org.ID))
+		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org.ID), apitest.OrganizationPatch(step.change))
+		got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org.ID))
 		if got.Root == nil {
 			got.Root = new(api.Root)
 		}
@@ -92,34 +92,34 @@ func TestUpdateOrganization_changesWhatIsGiven(t *testing.T) {
 			t.Fatalf("got %q, want %q", text, step.want)
 		}
 	}
-	apitest.WantRefusal(t, h, api.Do.UpdateOrganization, apitest.At("unknown"), directory.KindNotFound, "", apitest.OrganizationPatch(`{"name": "Acme 2"}`))
+	apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOperator("unknown"), directory.KindNotFound, "", apitest.OrganizationPatch(`{"name": "Acme 2"}`))
 }
 
-func TestUpdateOrganization_losesNothingToOthers(t *testing.T) {
+func TestUpdateOrganization_preservesConcurrentChanges(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	h.meanwhile(command.KindUpdateOrganization, func() error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"scim_profile": "entra"}`))
+	h.beforeNextCommand(command.KindUpdateOrganization, func() error {
+		_, err := api.Run(t.Context(), h.Service, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"scim_profile": "entra"}`))
 		return err
 	})
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"name": "Acme 2"}`))
-	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org)); got.Name != "Acme 2" || got.Profile != "entra" {
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"name": "Acme 2"}`))
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org)); got.Name != "Acme 2" || got.Profile != "entra" {
 		t.Fatalf("got %+v", got)
 	}
 }
 
 // Of its organization an owner changes what is the owner's to choose, and nothing beside it.
-func TestUpdateOrganization_byOwner(t *testing.T) {
+func TestUpdateOrganization_restrictsOwnersToTheirFields(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	mine := `{"name": "Acme 2", "sign_in": {"require_sso": true}, "break_glass": [], "phone": {"may_change": true}}`
-	if got := apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org), apitest.OrganizationPatch(mine)); got.Name != "Acme 2" || !got.SignIn.RequireSSO || !got.Phone.MayChange {
+	allowed := `{"name": "Acme 2", "sign_in": {"require_sso": true}, "break_glass": [], "phone": {"may_change": true}}`
+	if got := apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org), apitest.OrganizationPatch(allowed)); got.Name != "Acme 2" || !got.SignIn.RequireSSO || !got.Phone.MayChange {
 		t.Fatalf("got %+v", got)
 	}
 	for text, field := range map[string]string{
 		`{"plan": ""}`: "plan", `{"name": "Acme 3", "scim": "active"}`: "scim", `{"Domains": ["acme.example"]}`: "Domains", `{"root": null}`: "root",
 	} {
-		apitest.WantRefusal(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org), directory.KindForbidden, field, apitest.OrganizationPatch(text))
+		apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org), directory.KindForbidden, field, apitest.OrganizationPatch(text))
 	}
 	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOwner(org)); got.Name != "Acme 2" {
 		t.Fatalf("a refused change made %+v", got)
@@ -133,7 +133,7 @@ func TestListOrganizations(t *testing.T) {
 	}
 	pages, seen := 0, make(map[string]bool)
 	apitest.EachPage(3, func(p api.Paging) api.NextPage {
-		page := apitest.Run(t, h, api.Do.ListOrganizations, apitest.At(), api.OrganizationQuery{Paging: p})
+		page := apitest.Run(t, h, api.Do.ListOrganizations, apitest.AsOperator(), api.OrganizationQuery{Paging: p})
 		for _, org := range page.Organizations {
 			if seen[org.ID] {
 				t.Fatalf("%s is listed twice", org.ID)
@@ -146,7 +146,7 @@ func TestListOrganizations(t *testing.T) {
 	if pages != 3 || len(seen) != 7 {
 		t.Fatalf("%d pages, %d organizations", pages, len(seen))
 	}
-	named := apitest.Run(t, h, api.Do.ListOrganizations, apitest.At(), api.OrganizationQuery{Slug: "org-4"}).Organizations
+	named := apitest.Run(t, h, api.Do.ListOrganizations, apitest.AsOperator(), api.OrganizationQuery{Slug: "org-4"}).Organizations
 	if len(named) != 1 || named[0].Slug != "org-4" {
 		t.Fatalf("by slug: %+v", named)
 	}
@@ -162,7 +162,7 @@ func TestListOrganizations(t *testing.T) {
 		"long token":    {api.Paging{PageToken: strings.Repeat("A", 4000)}, "page_token"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.WantRefusal(t, h, api.Do.ListOrganizations, apitest.At(), directory.KindInvalid, test.field, api.OrganizationQuery{Paging: test.paging})
+			apitest.WantRejected(t, h, api.Do.ListOrganizations, apitest.AsOperator(), directory.KindInvalid, test.field, api.OrganizationQuery{Paging: test.paging})
 		})
 	}
 }
@@ -170,8 +170,8 @@ func TestListOrganizations(t *testing.T) {
 func TestDeleteOrganization(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	apitest.Run(t, h, api.Do.DeleteOrganization, apitest.At(org))
-	apitest.WantRefusal(t, h, api.Do.DeleteOrganization, apitest.At(org), directory.KindNotFound, "")
-	apitest.WantRefusal(t, h, api.Do.GetOrganization, apitest.At(org), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.DeleteOrganization, apitest.AsOperator(org))
+	apitest.WantRejected(t, h, api.Do.DeleteOrganization, apitest.AsOperator(org), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.GetOrganization, apitest.AsOperator(org), directory.KindNotFound, "")
 	h.CreateOrganization(t, "acme") // the slug is free again
 }

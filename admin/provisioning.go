@@ -9,14 +9,14 @@ import (
 	"domicile/internal/api"
 )
 
-// beginProvisioning checks a new organization's plan and decides its SCIM state: its own, if that was asked for, else what the
+// initProvisioning checks a new organization's plan and decides its SCIM state: its own, if that was asked for, else what the
 // settings say for those that ask for none, as far as the plan includes SCIM.
-func beginProvisioning(settings *directory.Settings, org *directory.Organization, asked bool) error {
-	if err := planExists(settings, org.Plan); err != nil {
+func initProvisioning(settings *directory.Settings, org *directory.Organization, specified bool) error {
+	if err := checkPlanExists(settings, org.Plan); err != nil {
 		return err
 	}
-	if asked {
-		return mayProvision(settings, org)
+	if specified {
+		return checkPlanAllowsSCIM(settings, org)
 	}
 	if settings.Allows(org.Plan).SCIM {
 		org.SCIM = settings.NewSCIM
@@ -24,35 +24,35 @@ func beginProvisioning(settings *directory.Settings, org *directory.Organization
 	return nil
 }
 
-// changeProvisioning checks the step from the organization that is there to next. What stays as it is may stay, even where
+// validateProvisioningChange checks the step from the organization that is there to next. What stays as it is may stay, even where
 // plan or settings would not allow it any more: the services check plan and state at each request.
-func changeProvisioning(settings *directory.Settings, o *state.Organization, next *directory.Organization) error {
+func validateProvisioningChange(settings *directory.Settings, o *state.Organization, next *directory.Organization) error {
 	old := o.Record()
 	if next.Plan != old.Plan {
-		if err := planExists(settings, next.Plan); err != nil {
+		if err := checkPlanExists(settings, next.Plan); err != nil {
 			return err
 		}
 	}
 	if next.SCIM == old.SCIM {
 		return nil
 	}
-	if !old.SCIM.May(next.SCIM) {
+	if !old.SCIM.CanTransitionTo(next.SCIM) {
 		return directory.Errorf(directory.KindConflict, "scim", "SCIM is %s and cannot become %s", old.SCIM, next.SCIM)
 	}
-	if err := mayProvision(settings, next); err != nil {
+	if err := checkPlanAllowsSCIM(settings, next); err != nil {
 		return err
 	}
-	switched := next.SCIM == directory.SCIMApproved || next.SCIM == directory.SCIMActive
-	if switched && !settings.SCIMWithoutSignIn && settings.Allows(next.Plan).SignIn && !o.Federated() {
+	enabling := next.SCIM == directory.SCIMApproved || next.SCIM == directory.SCIMActive
+	if enabling && !settings.SCIMWithoutSignIn && settings.Allows(next.Plan).SignIn && !o.HasEnabledConnection() {
 		return directory.Errorf(directory.KindConflict, "scim",
 			"directory sync cannot become %s before single sign-on is set up: enable a connection first, or ask the operator to set scim_without_sign_in", next.SCIM)
 	}
 	return nil
 }
 
-// provisioned returns the data of an organization whose plan includes SCIM. Errors: KindNotFound, KindForbidden.
-func (s *Service) provisioned(ctx context.Context, at api.At) (*state.Organization, error) {
-	view, o, err := s.Read(ctx, at)
+// organizationWithSCIM returns the data of an organization whose plan includes SCIM. Errors: KindNotFound, KindForbidden.
+func (s *Service) organizationWithSCIM(ctx context.Context, call api.Call) (*state.Organization, error) {
+	view, o, err := s.Read(ctx, call)
 	if err != nil {
 		return nil, err
 	}
@@ -62,15 +62,15 @@ func (s *Service) provisioned(ctx context.Context, at api.At) (*state.Organizati
 	return o, nil
 }
 
-func planExists(settings *directory.Settings, plan string) error {
+func checkPlanExists(settings *directory.Settings, plan string) error {
 	if settings.HasPlan(plan) {
 		return nil
 	}
-	return directory.Errorf(directory.KindInvalid, "plan", "the region's settings have no plan %q", directory.Cut(plan, 100))
+	return directory.Errorf(directory.KindInvalid, "plan", "the region's settings have no plan %q", directory.Truncate(plan, 100))
 }
 
-// mayProvision refuses SCIM, on its way or active, to an organization whose plan does not include it.
-func mayProvision(settings *directory.Settings, org *directory.Organization) error {
+// checkPlanAllowsSCIM refuses SCIM, on its way or active, to an organization whose plan does not include it.
+func checkPlanAllowsSCIM(settings *directory.Settings, org *directory.Organization) error {
 	if allowed := settings.Allows(org.Plan); org.SCIM != directory.SCIMOff && !allowed.SCIM {
 		return input.NotInPlan("scim", "SCIM", allowed.Name)
 	}

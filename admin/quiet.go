@@ -10,29 +10,29 @@ import (
 )
 
 // getQuiet returns whether the region is quiet, by the view of this node, and what waits to be sent.
-func (s *Service) getQuiet(ctx context.Context, _ api.At, _ api.None) (api.Quiet, error) {
+func (s *Service) getQuiet(ctx context.Context, _ api.Call, _ api.None) (api.Quiet, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return api.Quiet{}, err
 	}
-	shown := api.Quiet{Since: view.QuietSince().UTCOrNil()}
+	out := api.Quiet{Since: view.QuietSince().UTCOrNil()}
 	for message := range view.Messages() {
 		if message.Kind == directory.MessageLogout {
-			shown.Logouts++
+			out.Logouts++
 		} else {
-			shown.Mails++
+			out.Mails++
 		}
 	}
 	for webhook := range view.Webhooks() {
 		if !webhook.Paused {
-			shown.Webhooks++
+			out.Webhooks++
 		}
 	}
-	return shown, nil
+	return out, nil
 }
 
 // endQuiet lets a restored region send. One that is not quiet stays as it is, and drops nothing.
-func (s *Service) endQuiet(ctx context.Context, at api.At, in api.EndQuiet) (api.None, error) {
-	_, err := s.Propose(ctx, at, &command.EndQuiet{Drop: in.Drop})
+func (s *Service) endQuiet(ctx context.Context, call api.Call, in api.EndQuiet) (api.None, error) {
+	_, err := s.Propose(ctx, call, &command.EndQuiet{Drop: in.Drop})
 	return api.None{}, err
 }

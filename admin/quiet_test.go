@@ -14,14 +14,14 @@ import (
 func TestQuiet(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{})
-	apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "Acme", Root: &api.Root{Email: "root@acme.example"},
 	}})
-	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.At()); found.Since != nil || found.Mails != 1 {
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since != nil || found.Mails != 1 {
 		t.Fatalf("a region that was never restored: %+v", found)
 	}
-	apitest.Run(t, h, api.Do.EndQuiet, apitest.At(), api.EndQuiet{Drop: true})
-	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.At()); found.Mails != 1 {
+	apitest.Run(t, h, api.Do.EndQuiet, apitest.AsOperator(), api.EndQuiet{Drop: true})
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Mails != 1 {
 		t.Fatalf("a region that is not quiet forgot its mail: %+v", found)
 	}
 	view := h.Ledger.FSM.View()
@@ -35,18 +35,18 @@ func TestQuiet(t *testing.T) {
 	if h.Ledger.FSM.View().Digest() != view.Digest() {
 		t.Error("a restored region has another digest than the lost one")
 	}
-	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.At()); found.Since == nil || found.Mails != 1 {
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since == nil || found.Mails != 1 {
 		t.Fatalf("the restored region: %+v", found)
 	}
-	apitest.Run(t, h, api.Do.EndQuiet, apitest.At(), api.EndQuiet{Drop: true})
-	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.At()); found.Since != nil || found.Mails != 0 {
+	apitest.Run(t, h, api.Do.EndQuiet, apitest.AsOperator(), api.EndQuiet{Drop: true})
+	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since != nil || found.Mails != 0 {
 		t.Errorf("the real region: %+v", found)
 	}
 }
 
-func TestAllowMember_nobody(t *testing.T) {
+func TestAllowMember_rejectsUnknownNode(t *testing.T) {
 	h := newHarness(t)
 	for _, name := range []string{"us-9", "", "a name that is far too long for any node, or for a certificate of one, and that nobody has"} {
-		apitest.WantRefusal(t, h, api.Do.AllowMember, apitest.At("", name), directory.KindNotFound, "")
+		apitest.WantRejected(t, h, api.Do.AllowMember, apitest.AsOperator("", name), directory.KindNotFound, "")
 	}
 }

@@ -14,76 +14,76 @@ import (
 	"domicile/internal/collections"
 )
 
-func showRole(r *directory.Role) api.Role {
+func toAPIRole(r *directory.Role) api.Role {
 	return api.Role{ID: string(r.ID), RoleFields: api.RoleFields(r.RoleFields), Created: r.Created.UTC(), Modified: r.Modified.UTC()}
 }
 
 // createRole adds a role that applications know. Errors: KindInvalid with the field, KindConflict when it is there, KindTooLarge.
-func (s *Service) createRole(ctx context.Context, at api.At, in api.NewRole) (api.Role, error) {
-	return s.putRole(ctx, at, &directory.Role{ID: directory.RoleID(in.ID)}, &in.RoleFields)
+func (s *Service) createRole(ctx context.Context, call api.Call, in api.NewRole) (api.Role, error) {
+	return s.putRole(ctx, call, &directory.Role{ID: directory.RoleID(in.ID)}, &in.RoleFields)
 }
 
 // listRoles returns the region's roles, by id.
-func (s *Service) listRoles(ctx context.Context, _ api.At, _ api.None) (api.Roles, error) {
+func (s *Service) listRoles(ctx context.Context, _ api.Call, _ api.None) (api.Roles, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Roles{}, err
 	}
-	return api.Roles{Roles: collections.Map(slices.Collect(view.Roles()), showRole)}, nil
+	return api.Roles{Roles: collections.Map(slices.Collect(view.Roles()), toAPIRole)}, nil
 }
 
 // getRole finds a role. Errors: KindNotFound.
-func (s *Service) getRole(ctx context.Context, at api.At, _ api.None) (api.Role, error) {
-	role, err := s.role(ctx, at)
+func (s *Service) getRole(ctx context.Context, call api.Call, _ api.None) (api.Role, error) {
+	role, err := s.findRole(ctx, call)
 	if err != nil {
 		return api.Role{}, err
 	}
-	return showRole(role), nil
+	return toAPIRole(role), nil
 }
 
-func (s *Service) role(ctx context.Context, at api.At) (*directory.Role, error) {
+func (s *Service) findRole(ctx context.Context, call api.Call) (*directory.Role, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, err
 	}
-	role, ok := view.Role(directory.RoleID(at.ID))
+	role, ok := view.Role(directory.RoleID(call.ID))
 	if !ok {
-		return nil, ledger.NotFound("role", at.ID)
+		return nil, ledger.NotFound("role", call.ID)
 	}
 	return role, nil
 }
 
 // updateRole changes the named fields of a role. Errors: KindInvalid with the field, KindNotFound.
-func (s *Service) updateRole(ctx context.Context, at api.At, in api.Patch[api.RoleFields]) (role api.Role, err error) {
+func (s *Service) updateRole(ctx context.Context, call api.Call, in api.Patch[api.RoleFields]) (role api.Role, err error) {
 	err = ledger.RetryIfStale(func() error {
-		present, err := s.role(ctx, at)
+		current, err := s.findRole(ctx, call)
 		if err != nil {
 			return err
 		}
-		chosen, err := ledger.ApplyPatch(in, api.RoleFields(present.RoleFields))
+		fields, err := ledger.ApplyPatch(in, api.RoleFields(current.RoleFields))
 		if err != nil {
 			return err
 		}
-		role, err = s.putRole(ctx, at, present, &chosen)
+		role, err = s.putRole(ctx, call, current, &fields)
 		return err
 	})
 	return role, err
 }
 
 // putRole writes the chosen fields over the version that a role has.
-func (s *Service) putRole(ctx context.Context, at api.At, role *directory.Role, in *api.RoleFields) (api.Role, error) {
+func (s *Service) putRole(ctx context.Context, call api.Call, role *directory.Role, in *api.RoleFields) (api.Role, error) {
 	next := *role
 	next.RoleFields = directory.RoleFields{Name: strings.TrimSpace(in.Name), Description: strings.TrimSpace(in.Description)}
 	if err := cmp.Or(directory.ValidateText("name", next.Name), directory.ValidateText("description", next.Description), next.Validate()); err != nil {
 		return api.Role{}, err
 	}
-	result, err := s.Propose(ctx, at, &command.PutRole{ID: next.ID, ExpectVersion: role.Version, RoleFields: next.RoleFields})
+	result, err := s.Propose(ctx, call, &command.PutRole{ID: next.ID, ExpectVersion: role.Version, RoleFields: next.RoleFields})
 	next.Created, next.Modified = result.Created, result.Modified
-	return showRole(&next), err
+	return toAPIRole(&next), err
 }
 
 // deleteRole removes a role. Errors: KindNotFound, KindConflict while somebody has it or a group leads to it.
-func (s *Service) deleteRole(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	_, err := s.Propose(ctx, at, &command.DeleteRole{ID: directory.RoleID(at.ID)})
+func (s *Service) deleteRole(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, call, &command.DeleteRole{ID: directory.RoleID(call.ID)})
 	return api.None{}, err
 }

@@ -14,12 +14,12 @@ import (
 	"domicile/internal/seal"
 )
 
-// showSCIMClient returns everything but the secret, with the tokens that the client holds: access tokens first, oldest first.
-func (s *Service) showSCIMClient(o *state.Organization, c *directory.SCIMClient) api.ScimClient {
+// toAPISCIMClient returns everything but the secret, with the tokens that the client holds: access tokens first, oldest first.
+func (s *Service) toAPISCIMClient(o *state.Organization, c *directory.SCIMClient) api.ScimClient {
 	tokens := slices.Collect(o.TokensOf(directory.TokenAccess, c.ID))
 	tokens = slices.AppendSeq(tokens, o.TokensOf(directory.TokenRefresh, c.ID))
 	return api.ScimClient{
-		ID: string(c.ID), Name: c.Name, RedirectURIs: c.RedirectURIs, Created: c.Created.UTC(), Tokens: collections.Map(tokens, showToken),
+		ID: string(c.ID), Name: c.Name, RedirectURIs: c.RedirectURIs, Created: c.Created.UTC(), Tokens: collections.Map(tokens, toAPIToken),
 		AuthorizeURL: s.deps.Region.URL + "/oauth/authorize", TokenURL: s.deps.Region.URL + "/oauth/token",
 	}
 }
@@ -27,9 +27,9 @@ func (s *Service) showSCIMClient(o *state.Organization, c *directory.SCIMClient)
 // createSCIMClient makes an OAuth 2.0 client for an organization's IdP. Its secret is given here and never again. Errors:
 // KindInvalid with the field, KindNotFound, KindForbidden when the plan does not include SCIM, KindTooLarge when there are
 // too many.
-func (s *Service) createSCIMClient(ctx context.Context, at api.At, in api.NewScimClient) (api.CreatedScimClient, error) {
+func (s *Service) createSCIMClient(ctx context.Context, call api.Call, in api.NewScimClient) (api.CreatedScimClient, error) {
 	client := &directory.SCIMClient{
-		ID: directory.SCIMClientID(s.deps.NewID()), Organization: directory.OrganizationID(at.Organization), Name: strings.TrimSpace(in.Name), RedirectURIs: in.RedirectURIs,
+		ID: directory.SCIMClientID(s.deps.NewID()), Organization: directory.OrganizationID(call.Organization), Name: strings.TrimSpace(in.Name), RedirectURIs: in.RedirectURIs,
 	}
 	if err := directory.ValidateText("name", client.Name); err != nil {
 		return api.CreatedScimClient{}, err
@@ -37,38 +37,38 @@ func (s *Service) createSCIMClient(ctx context.Context, at api.At, in api.NewSci
 	if err := client.Validate(); err != nil {
 		return api.CreatedScimClient{}, err
 	}
-	o, err := s.provisioned(ctx, at)
+	o, err := s.organizationWithSCIM(ctx, call)
 	if err != nil {
 		return api.CreatedScimClient{}, err
 	}
 	secret, hash := seal.MintToken("dom_" + s.deps.Region.ID + "_client_")
-	result, err := s.Propose(ctx, at, &command.CreateSCIMClient{
+	result, err := s.Propose(ctx, call, &command.CreateSCIMClient{
 		ID: client.ID, Name: client.Name, SecretHash: hash, RedirectURIs: client.RedirectURIs,
 	})
 	if err != nil {
 		return api.CreatedScimClient{}, err
 	}
 	client.Created = result.Created
-	return api.CreatedScimClient{ScimClient: s.showSCIMClient(o, client), Secret: api.Secret(secret.Reveal())}, nil
+	return api.CreatedScimClient{ScimClient: s.toAPISCIMClient(o, client), Secret: api.Secret(secret.Reveal())}, nil
 }
 
 // getSCIMClient finds an OAuth 2.0 client of an organization. Errors: KindNotFound.
-func (s *Service) getSCIMClient(_ context.Context, at api.At, o *state.Organization, _ api.None) (api.ScimClient, error) {
-	client, ok := o.SCIMClient(directory.SCIMClientID(at.ID))
+func (s *Service) getSCIMClient(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.ScimClient, error) {
+	client, ok := o.SCIMClient(directory.SCIMClientID(call.ID))
 	if !ok {
-		return api.ScimClient{}, directory.Errorf(directory.KindNotFound, "", "there is no OAuth client %q", at.ID)
+		return api.ScimClient{}, directory.Errorf(directory.KindNotFound, "", "there is no OAuth client %q", call.ID)
 	}
-	return s.showSCIMClient(o, client), nil
+	return s.toAPISCIMClient(o, client), nil
 }
 
 // listSCIMClients returns an organization's OAuth 2.0 clients, oldest first. Errors: KindNotFound.
-func (s *Service) listSCIMClients(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ScimClients, error) {
+func (s *Service) listSCIMClients(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ScimClients, error) {
 	all := slices.SortedStableFunc(o.SCIMClients(), func(a, b *directory.SCIMClient) int { return cmp.Compare(a.Created, b.Created) })
-	return api.ScimClients{Clients: collections.Map(all, func(c *directory.SCIMClient) api.ScimClient { return s.showSCIMClient(o, c) })}, nil
+	return api.ScimClients{Clients: collections.Map(all, func(c *directory.SCIMClient) api.ScimClient { return s.toAPISCIMClient(o, c) })}, nil
 }
 
 // deleteSCIMClient removes a client; its tokens are refused as soon as this applies. Errors: KindNotFound.
-func (s *Service) deleteSCIMClient(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	_, err := s.Propose(ctx, at, &command.DeleteSCIMClient{ID: directory.SCIMClientID(at.ID)})
+func (s *Service) deleteSCIMClient(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, call, &command.DeleteSCIMClient{ID: directory.SCIMClientID(call.ID)})
 	return api.None{}, err
 }

@@ -16,32 +16,32 @@ import (
 func TestSCIMClient(t *testing.T) {
 	h := newHarness(t)
 	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
-	made := apitest.Run(t, h, api.Do.CreateScimClient, apitest.At(org), api.NewScimClient{Name: " Okta ", RedirectURIs: []string{"https://idp.example/back"}})
-	id := directory.SCIMClientID(made.ID)
+	created := apitest.Run(t, h, api.Do.CreateScimClient, apitest.AsOperator(org), api.NewScimClient{Name: " Okta ", RedirectURIs: []string{"https://idp.example/back"}})
+	id := directory.SCIMClientID(created.ID)
 	stored, ok := h.StoredOrganization(org).SCIMClient(id)
-	if !ok || stored.Name != "Okta" || !seal.EqualHash(stored.SecretHash, seal.HashToken(string(made.Secret))) {
+	if !ok || stored.Name != "Okta" || !seal.EqualHash(stored.SecretHash, seal.HashToken(string(created.Secret))) {
 		t.Fatalf("the ledger has %+v", stored)
 	}
 	_, hash := seal.MintToken("dom_us_")
-	h.Ledger.Must(directory.OrganizationID(org), &command.CreateToken{Tokens: []command.NewToken{
+	h.Ledger.MustApply(directory.OrganizationID(org), &command.CreateToken{Tokens: []command.NewToken{
 		{ID: "access", Hash: hash, Kind: directory.TokenAccess, Client: id},
 	}})
-	if all := apitest.Run(t, h, api.Do.ListScimClients, apitest.At(org)).Clients; len(all) != 1 || len(all[0].Tokens) != 1 || all[0].Tokens[0].ID != "access" {
+	if all := apitest.Run(t, h, api.Do.ListScimClients, apitest.AsOperator(org)).Clients; len(all) != 1 || len(all[0].Tokens) != 1 || all[0].Tokens[0].ID != "access" {
 		t.Fatalf("listed %+v", all)
 	}
-	if bearer := apitest.Run(t, h, api.Do.ListScimTokens, apitest.At(org)).Tokens; len(bearer) != 0 {
+	if bearer := apitest.Run(t, h, api.Do.ListScimTokens, apitest.AsOperator(org)).Tokens; len(bearer) != 0 {
 		t.Fatalf("a client's token is listed as %+v", bearer)
 	}
-	apitest.WantRefusal(t, h, api.Do.GetScimClient, apitest.At(other, made.ID), directory.KindNotFound, "")
-	apitest.WantRefusal(t, h, api.Do.DeleteScimClient, apitest.At(other, made.ID), directory.KindNotFound, "")
-	apitest.Run(t, h, api.Do.DeleteScimClient, apitest.At(org, made.ID))
-	apitest.WantRefusal(t, h, api.Do.DeleteScimClient, apitest.At(org, made.ID), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.GetScimClient, apitest.AsOperator(other, created.ID), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.DeleteScimClient, apitest.AsOperator(other, created.ID), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.DeleteScimClient, apitest.AsOperator(org, created.ID))
+	apitest.WantRejected(t, h, api.Do.DeleteScimClient, apitest.AsOperator(org, created.ID), directory.KindNotFound, "")
 	if _, ok := h.Ledger.FSM.View().TokenByHash(hash); ok {
 		t.Fatal("a token outlives its client")
 	}
 }
 
-func TestSCIMClient_refusals(t *testing.T) {
+func TestSCIMClient_rejectsInvalidInput(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	for name, test := range map[string]struct {
@@ -58,40 +58,40 @@ func TestSCIMClient_refusals(t *testing.T) {
 		"organization": {"nobody", api.NewScimClient{Name: "x"}, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.WantRefusal(t, h, api.Do.CreateScimClient, apitest.At(test.org), test.kind, test.field, test.in)
+			apitest.WantRejected(t, h, api.Do.CreateScimClient, apitest.AsOperator(test.org), test.kind, test.field, test.in)
 		})
 	}
 	for i := range directory.MaxSCIMClients {
-		apitest.Run(t, h, api.Do.CreateScimClient, apitest.At(org), api.NewScimClient{Name: fmt.Sprint(i)})
+		apitest.Run(t, h, api.Do.CreateScimClient, apitest.AsOperator(org), api.NewScimClient{Name: fmt.Sprint(i)})
 	}
-	apitest.WantRefusal(t, h, api.Do.CreateScimClient, apitest.At(org), directory.KindTooLarge, "", api.NewScimClient{Name: "one more"})
+	apitest.WantRejected(t, h, api.Do.CreateScimClient, apitest.AsOperator(org), directory.KindTooLarge, "", api.NewScimClient{Name: "one more"})
 }
 
-func TestCredentials_wantAPlanWithSCIM(t *testing.T) {
+func TestSCIMCredentials_requirePlanWithSCIM(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{basic}, DefaultPlan: "basic"})
-	apitest.WantRefusal(t, h, api.Do.CreateScimToken, apitest.At(org), directory.KindForbidden, "", api.NewScimToken{Name: "x"})
-	apitest.WantRefusal(t, h, api.Do.CreateScimClient, apitest.At(org), directory.KindForbidden, "", api.NewScimClient{Name: "x"})
+	apitest.WantRejected(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), directory.KindForbidden, "", api.NewScimToken{Name: "x"})
+	apitest.WantRejected(t, h, api.Do.CreateScimClient, apitest.AsOperator(org), directory.KindForbidden, "", api.NewScimClient{Name: "x"})
 }
 
-func TestToken_singleVoidsTheOthers(t *testing.T) {
+func TestToken_singleModeRevokesOtherTokens(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	var old []string
 	for i := range 2 {
-		token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.At(org), api.NewScimToken{Name: fmt.Sprint(i)})
+		token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: fmt.Sprint(i)})
 		if len(token.Voided) != 0 {
 			t.Fatalf("voided %v", token.Voided)
 		}
 		old = append(old, token.ID)
 	}
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"scim_token_mode": "single"}`))
-	token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.At(org), api.NewScimToken{Name: "new"})
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"scim_token_mode": "single"}`))
+	token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: "new"})
 	if !slices.Equal(token.Voided, old) {
 		t.Fatalf("voided %v, want %v", token.Voided, old)
 	}
-	if left := apitest.Run(t, h, api.Do.ListScimTokens, apitest.At(org)).Tokens; len(left) != 1 || left[0].ID != token.ID {
+	if left := apitest.Run(t, h, api.Do.ListScimTokens, apitest.AsOperator(org)).Tokens; len(left) != 1 || left[0].ID != token.ID {
 		t.Fatalf("left %v", left)
 	}
 }

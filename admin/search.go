@@ -14,25 +14,25 @@ import (
 	"domicile/text"
 )
 
-// person finds the rows of a log that are about one person: by an id, a user name or an address, or by part of a name or
+// userMatcher finds the rows of a log that are about one person: by an id, a user name or an address, or by part of a name or
 // address. A deleted person is found as long as the row or the directory has the name.
-type person struct {
+type userMatcher struct {
 	o     *state.Organization
-	asked string
+	query string
 	key   string                        // folded
-	known map[directory.ResourceID]bool // whose names and addresses were looked at, and whether the text is part of one
+	cache map[directory.ResourceID]bool // whose names and addresses were looked at, and whether the text is part of one
 }
 
-func personCalled(o *state.Organization, asked string) *person {
-	asked = strings.TrimSpace(asked)
-	if address, err := text.Email(asked); err == nil && address != "" { // as the directory has it: kim@bücher.example
-		asked = address
+func newUserMatcher(o *state.Organization, query string) *userMatcher {
+	query = strings.TrimSpace(query)
+	if address, err := text.ParseEmail(query); err == nil && address != "" { // as the directory has it: kim@bücher.example
+		query = address
 	}
-	return &person{o, asked, directory.Fold(asked), make(map[directory.ResourceID]bool)}
+	return &userMatcher{o, query, directory.Fold(query), make(map[directory.ResourceID]bool)}
 }
 
 // user finds a user, also a deleted one that can be restored.
-func userOf(o *state.Organization, id directory.ResourceID) *directory.User {
+func findUserOrDeleted(o *state.Organization, id directory.ResourceID) *directory.User {
 	if user, ok := o.User(id); ok {
 		return user
 	}
@@ -42,9 +42,9 @@ func userOf(o *state.Organization, id directory.ResourceID) *directory.User {
 	return nil
 }
 
-// is reports whether somebody is called exactly so; names are those in the row itself.
-func (p *person) is(id directory.ResourceID, names ...string) bool {
-	if id != "" && string(id) == p.asked {
+// matchesExactly reports whether somebody is called exactly so; names are those in the row itself.
+func (p *userMatcher) matchesExactly(id directory.ResourceID, names ...string) bool {
+	if id != "" && string(id) == p.query {
 		return true
 	}
 	for _, name := range names {
@@ -52,50 +52,50 @@ func (p *person) is(id directory.ResourceID, names ...string) bool {
 			return true
 		}
 	}
-	return p.look(id, func(user *directory.User) bool {
+	return p.matchCached(id, func(user *directory.User) bool {
 		return user.UserNameKey == p.key || directory.Fold(user.DisplayName) == p.key || slices.Contains(user.Emails, p.key)
 	})
 }
 
-// may reports whether somebody's name or address has the text in it.
-func (p *person) may(id directory.ResourceID, names ...string) bool {
+// matchesPartially reports whether somebody's name or address has the text in it.
+func (p *userMatcher) matchesPartially(id directory.ResourceID, names ...string) bool {
 	for _, name := range names {
 		if strings.Contains(directory.Fold(name), p.key) {
 			return true
 		}
 	}
-	return p.look(id, func(user *directory.User) bool { return user.Mentions(p.key) })
+	return p.matchCached(id, func(user *directory.User) bool { return user.MatchesSearch(p.key) })
 }
 
-// look asks about each user once.
-func (p *person) look(id directory.ResourceID, matches func(*directory.User) bool) bool {
+// matchCached asks about each user once.
+func (p *userMatcher) matchCached(id directory.ResourceID, matches func(*directory.User) bool) bool {
 	if id == "" {
 		return false
 	}
-	found, asked := p.known[id]
-	if !asked {
-		user := userOf(p.o, id)
+	found, cached := p.cache[id]
+	if !cached {
+		user := findUserOrDeleted(p.o, id)
 		found = user != nil && matches(user)
-		p.known[id] = found
+		p.cache[id] = found
 	}
 	return found
 }
 
-// rowsAbout returns a filter for the rows about one person. An exact id, name or address wins; if no row has it, every name that contains the
+// userRowFilter returns a filter for the rows about one person. An exact id, name or address wins; if no row has it, every name that contains the
 // text counts.
-func rowsAbout[T any](o *state.Organization, asked string, rows iter.Seq[T], who func(T) (directory.ResourceID, []string)) func(T) bool {
-	exactly, alike := personCalled(o, asked), personCalled(o, asked)
-	return collections.ExactOrSimilar(rows, func(row T) bool { id, names := who(row); return exactly.is(id, names...) },
-		func(row T) bool { id, names := who(row); return alike.may(id, names...) })
+func userRowFilter[T any](o *state.Organization, query string, rows iter.Seq[T], identify func(T) (directory.ResourceID, []string)) func(T) bool {
+	exact, partial := newUserMatcher(o, query), newUserMatcher(o, query)
+	return collections.ExactOrSimilar(rows, func(row T) bool { id, names := identify(row); return exact.matchesExactly(id, names...) },
+		func(row T) bool { id, names := identify(row); return partial.matchesPartially(id, names...) })
 }
 
-// within returns the test for what happened in a period.
-func within(p api.Period) (func(directory.Time) bool, error) {
-	since, err := moment("since", p.Since, false)
+// periodFilter returns the test for what happened in a period.
+func periodFilter(p api.Period) (func(directory.Time) bool, error) {
+	since, err := parsePeriodTime("since", p.Since, false)
 	if err != nil {
 		return nil, err
 	}
-	until, err := moment("until", p.Until, true)
+	until, err := parsePeriodTime("until", p.Until, true)
 	if err != nil {
 		return nil, err
 	}
@@ -105,17 +105,17 @@ func within(p api.Period) (func(directory.Time) bool, error) {
 	return func(at directory.Time) bool { return at >= since && (until == 0 || at < until) }, nil
 }
 
-// moment reads a time, or a day in UTC: its beginning, or its end.
-func moment(field, given string, end bool) (directory.Time, error) {
-	read := text.Since
+// parsePeriodTime reads a time, or a day in UTC: its beginning, or its end.
+func parsePeriodTime(field, value string, end bool) (directory.Time, error) {
+	normalize := text.ParseSince
 	if end {
-		read = text.Until
+		normalize = text.ParseUntil
 	}
-	given, err := read(given)
+	value, err := normalize(value)
 	if err != nil {
 		return 0, directory.Errorf(directory.KindInvalid, field, "%s", err)
 	}
-	at, err := time.Parse(time.RFC3339, given)
+	at, err := time.Parse(time.RFC3339, value)
 	if err != nil { // nothing was given
 		return 0, nil
 	}

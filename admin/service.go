@@ -39,21 +39,21 @@ type Deps struct {
 	Region    directory.Region
 	Egress    *egress.Client   // fetches issuers' discovery documents
 	DNS       *egress.Resolver // looks for proofs of domains; nil: the system's servers
-	Others    []api.Bound      // operations that other services run
+	Others    []api.Handler    // operations that other services run
 	Backups   *backup.Store    // nil: the region keeps none
 	NewID     func() string    // seal.NewID
 	Try       ledger.Try
 	Resources importer.Resources // reads what is imported; nil: nothing is
-	// Refuses reports whether an identity provider refuses the newest client secret of a connection, and all that there are.
-	Refuses  func(context.Context, *directory.Connection) (newest, all bool)
-	Webhooks *http.Client // the way to the addresses that events are sent to; nil: Egress
-	Dev      bool         // they may be http
-	Now      func() time.Time
-	Logger   *slog.Logger
+	// RejectsSecrets reports whether an identity provider refuses the newest client secret of a connection, and all that there are.
+	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)
+	Webhooks       *http.Client // the way to the addresses that events are sent to; nil: Egress
+	Dev            bool         // they may be http
+	Now            func() time.Time
+	Logger         *slog.Logger
 	// LocksOut reports whether a user can sign in before a change, and cannot after it.
 	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool
-	// Used is told when a key was used, and from where; it must not block. nil: lists do not know.
-	Used func(organization directory.OrganizationID, key directory.TokenID, at directory.Time, ip string)
+	// OnKeyUse is told when a key was used, and from where; it must not block. nil: lists do not know.
+	OnKeyUse func(organization directory.OrganizationID, key directory.TokenID, at directory.Time, ip string)
 }
 
 // Service is the console. It is safe for concurrent use. Its errors are *directory.Error.
@@ -65,17 +65,17 @@ type Service struct {
 	access      *access.Service
 	connections *connection.Service
 	recovery    *recovery.Service
-	typed       *seal.Box  // seals secrets that forms bring along
+	formSecrets *seal.Box  // seals secrets that forms bring along
 	cookies     *seal.Box  // seals those of browsers that links opened
-	backup      sync.Mutex // held while a backup is made
+	backupMu    sync.Mutex // held while a backup is made
 
-	operations map[string]api.Bound // by their ids
+	operations map[string]api.Handler // by their ids
 }
 
 // New returns a console.
 func New(deps Deps) (*Service, error) {
 	switch {
-	case deps.Proposer == nil, deps.Viewer == nil, deps.Operator == nil, deps.Keyring == nil, deps.Egress == nil, deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.Refuses == nil, deps.LocksOut == nil:
+	case deps.Proposer == nil, deps.Viewer == nil, deps.Operator == nil, deps.Keyring == nil, deps.Egress == nil, deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.RejectsSecrets == nil, deps.LocksOut == nil:
 		return nil, errors.New("console: a dependency is missing")
 	case deps.Identity.Region == "" || deps.Identity.Cluster == "":
 		return nil, errors.New("console: the identity names no region and cluster")
@@ -89,26 +89,26 @@ func New(deps Deps) (*Service, error) {
 		}
 	}
 	deps.Viewer = ledger.Viewer{Viewer: deps.Viewer}
-	books := ledger.Ledger{Proposer: deps.Proposer, Viewer: deps.Viewer, Try: deps.Try}
+	client := ledger.Ledger{Proposer: deps.Proposer, Viewer: deps.Viewer, Try: deps.Try}
 	feed := events.New(deps.Viewer)
 	s := &Service{
-		Ledger: books, deps: deps, Events: feed, access: access.New(books, deps.NewID, deps.Now),
-		typed:   deps.Keyring.Box("typed secret", deps.Identity.Region, deps.Identity.Cluster),
-		cookies: deps.Keyring.Box("console cookie", deps.Identity.Region, deps.Identity.Cluster),
+		Ledger: client, deps: deps, Events: feed, access: access.New(client, deps.NewID, deps.Now),
+		formSecrets: deps.Keyring.Box("typed secret", deps.Identity.Region, deps.Identity.Cluster),
+		cookies:     deps.Keyring.Box("console cookie", deps.Identity.Region, deps.Identity.Cluster),
 		Webhooks: webhook.New(webhook.Deps{
-			Ledger: books, Events: feed, Keyring: deps.Keyring, Identity: deps.Identity, HTTP: cmp.Or(deps.Webhooks, deps.Egress.HTTP()), Dev: deps.Dev,
+			Ledger: client, Events: feed, Keyring: deps.Keyring, Identity: deps.Identity, HTTP: cmp.Or(deps.Webhooks, deps.Egress.HTTP()), Dev: deps.Dev,
 			NewID: deps.NewID, Now: deps.Now,
 		}),
-		operations: make(map[string]api.Bound),
+		operations: make(map[string]api.Handler),
 	}
 	s.connections = s.newConnectionService()
 	s.recovery = &recovery.Service{
-		Ledger: books, Backups: deps.Backups, Take: s.Backup, Write: deps.Operator.Backup, Now: deps.Now,
+		Ledger: client, Backups: deps.Backups, Take: s.Backup, Write: deps.Operator.Backup, Now: deps.Now,
 		Logger: cmp.Or(deps.Logger, slog.New(slog.DiscardHandler)),
 	}
-	moves := &move.Service{Ledger: books, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Now: deps.Now}
-	reports := &residency.Service{Ledger: books, Nodes: deps.Operator, Keyring: deps.Keyring, Region: deps.Region, Backups: deps.Backups}
-	brands := brand.Service{Ledger: books}
+	moves := &move.Service{Ledger: client, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Now: deps.Now}
+	reports := &residency.Service{Ledger: client, Nodes: deps.Operator, Keyring: deps.Keyring, Region: deps.Region, Backups: deps.Backups}
+	brands := brand.Service{Ledger: client}
 	for _, operation := range slices.Concat(s.Operations(), s.recovery.Operations(), moves.Operations(), reports.Operations(), brands.Operations(), deps.Others) {
 		s.operations[operation.ID] = operation
 	}
@@ -125,8 +125,8 @@ func (s *Service) newConnectionService() *connection.Service {
 		DNS:                s.deps.DNS,
 		NewID:              s.deps.NewID,
 		Now:                s.deps.Now,
-		Refuses:            s.deps.Refuses,
+		RejectsSecrets:     s.deps.RejectsSecrets,
 		LocksOut:           s.deps.LocksOut,
-		ChangeOrganization: s.changeOrganizationIn,
+		ChangeOrganization: s.patchOrganizationIn,
 	})
 }

@@ -18,10 +18,10 @@ func newHarness(t *testing.T) *harness {
 	return &harness{apitest.New(t)}
 }
 
-// meanwhile has somebody else do something between the next read and write of a kind.
-func (h *harness) meanwhile(kind command.Kind, do func() error) {
+// beforeNextCommand has somebody else do something between the next read and write of a kind.
+func (h *harness) beforeNextCommand(kind command.Kind, do func() error) {
 	first := true
-	h.Ledger.Before(func(c command.Command) error {
+	h.Ledger.BeforeApply(func(c command.Command) error {
 		if c.Payload.Kind() != kind || !first {
 			return nil
 		}
@@ -30,9 +30,9 @@ func (h *harness) meanwhile(kind command.Kind, do func() error) {
 	})
 }
 
-func TestNew_refusesMissingParts(t *testing.T) {
-	whole := apitest.Deps(t, &apitest.Harness{Ledger: admintest.NewLedger(t), Crew: admintest.NewCrew("us-1"), Keyring: seal.GenerateKeyring()})
-	for name, spoil := range map[string]func(*admin.Deps){
+func TestNew_rejectsInvalidDeps(t *testing.T) {
+	valid := apitest.Deps(t, &apitest.Harness{Ledger: admintest.NewLedger(t), Cluster: admintest.NewFakeCluster("us-1"), Keyring: seal.GenerateKeyring()})
+	for name, mutate := range map[string]func(*admin.Deps){
 		"no proposer":    func(d *admin.Deps) { d.Proposer = nil },
 		"no operator":    func(d *admin.Deps) { d.Operator = nil },
 		"no key ring":    func(d *admin.Deps) { d.Keyring = nil },
@@ -41,8 +41,8 @@ func TestNew_refusesMissingParts(t *testing.T) {
 		"no clock":       func(d *admin.Deps) { d.Now = nil },
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := whole
-			spoil(&d)
+			d := valid
+			mutate(&d)
 			if _, err := admin.New(d); err == nil {
 				t.Fatal("it was accepted")
 			}

@@ -15,12 +15,12 @@ import (
 	"domicile/internal/collections"
 )
 
-// endedHere is why sessions end that somebody ends through the console, as the audit log says it.
-const endedHere = "revoked"
+// causeRevoked is why sessions end that somebody ends through the console, as the audit log says it.
+const causeRevoked = "revoked"
 
 // listSessions returns a page of the sessions that have not ended, by user and then oldest first. Of sessions that begin or end
 // between two pages some may be missing. Errors: KindInvalid, KindNotFound.
-func (s *Service) listSessions(ctx context.Context, at api.At, in api.SessionQuery) (api.PersonSessions, error) {
+func (s *Service) listSessions(ctx context.Context, call api.Call, in api.SessionQuery) (api.PersonSessions, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.PersonSessions{}, err
@@ -32,11 +32,11 @@ func (s *Service) listSessions(ctx context.Context, at api.At, in api.SessionQue
 			return api.PersonSessions{}, paging.InvalidToken()
 		}
 	}
-	o, err := s.Organization(ctx, at)
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.PersonSessions{}, err
 	}
-	rows, err := sessionsOf(o, directory.ResourceID(in.User))
+	rows, err := userSessions(o, directory.ResourceID(in.User))
 	if err != nil {
 		return api.PersonSessions{}, err
 	}
@@ -44,56 +44,56 @@ func (s *Service) listSessions(ctx context.Context, at api.At, in api.SessionQue
 	rest := collections.Filter(rows, func(session *directory.Session) bool {
 		return !session.Expired(now) && (after == "" || last.before(session))
 	})
-	sessions, next := paging.Take(rest, size, func(session *directory.Session) string { return positionOf(session).String() })
+	sessions, next := paging.Take(rest, size, func(session *directory.Session) string { return newSessionPosition(session).String() })
 	return api.PersonSessions{NextPage: next, Sessions: collections.Map(sessions, func(s *directory.Session) api.PersonSession {
-		return showSession(o, s)
+		return toAPISession(o, s)
 	})}, nil
 }
 
-func showSession(o *state.Organization, s *directory.Session) api.PersonSession {
-	shown := api.PersonSession{
+func toAPISession(o *state.Organization, s *directory.Session) api.PersonSession {
+	out := api.PersonSession{
 		ID: string(s.ID), User: string(s.User), Kind: s.Kind.String(), Connection: string(s.Connection), Email: s.Email, Methods: s.Methods,
-		Agent: s.Agent, Address: s.Address, Created: s.Created.UTC(), Seen: s.Seen.UTCOrNil(), Expires: s.End().UTC(),
+		Agent: s.Agent, Address: s.Address, Created: s.Created.UTC(), Seen: s.Seen.UTCOrNil(), Expires: s.EndsAt().UTC(),
 	}
 	if user, ok := o.UserByNumber(s.UserNumber); ok {
-		shown.UserName = user.UserName
+		out.UserName = user.UserName
 	}
-	return shown
+	return out
 }
 
-// sessionsOf iterates over the sessions of a user, or of everybody for none.
-func sessionsOf(o *state.Organization, id directory.ResourceID) (iter.Seq[*directory.Session], error) {
+// userSessions iterates over the sessions of a user, or of everybody for none.
+func userSessions(o *state.Organization, id directory.ResourceID) (iter.Seq[*directory.Session], error) {
 	if id == "" {
 		return o.Sessions(), nil
 	}
 	user, ok := o.User(id)
 	if !ok {
-		return nil, noUser(id)
+		return nil, userNotFound(id)
 	}
 	return o.SessionsOf(user.Number), nil
 }
 
 // sessionPosition is a position in the order of sessions. Where two sessions of one user began at once their ids decide.
 type sessionPosition struct {
-	user  directory.Number
-	began directory.Time
-	id    string
+	user    directory.Number
+	created directory.Time
+	id      string
 }
 
-func positionOf(s *directory.Session) sessionPosition {
+func newSessionPosition(s *directory.Session) sessionPosition {
 	return sessionPosition{s.UserNumber, s.Created, string(s.ID)}
 }
 
 func (p sessionPosition) before(s *directory.Session) bool {
-	q := positionOf(s)
+	q := newSessionPosition(s)
 	if p.user != q.user {
 		return p.user < q.user
 	}
-	return p.began < q.began || p.began == q.began && p.id < q.id
+	return p.created < q.created || p.created == q.created && p.id < q.id
 }
 
 // String writes the position; parseSessionPosition reads nothing else.
-func (p sessionPosition) String() string { return fmt.Sprintf("%d.%d.%s", p.user, p.began, p.id) }
+func (p sessionPosition) String() string { return fmt.Sprintf("%d.%d.%s", p.user, p.created, p.id) }
 
 func parseSessionPosition(text string) (sessionPosition, bool) {
 	parts := strings.SplitN(text, ".", 3)
@@ -101,37 +101,37 @@ func parseSessionPosition(text string) (sessionPosition, bool) {
 		return sessionPosition{}, false
 	}
 	user, errUser := strconv.ParseUint(parts[0], 10, 32)
-	began, errBegan := strconv.ParseInt(parts[1], 10, 64)
-	p := sessionPosition{directory.Number(user), directory.Time(began), parts[2]}
-	return p, errUser == nil && errBegan == nil && p.String() == text
+	created, errCreated := strconv.ParseInt(parts[1], 10, 64)
+	p := sessionPosition{directory.Number(user), directory.Time(created), parts[2]}
+	return p, errUser == nil && errCreated == nil && p.String() == text
 }
 
 // endSession ends one session; every node refuses it as soon as it has applied the command. Errors: KindNotFound.
-func (s *Service) endSession(ctx context.Context, at api.At, _ api.None) (api.None, error) {
+func (s *Service) endSession(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.None{}, err
 	}
-	id := directory.SessionID(at.ID)
-	if session, ok := view.SessionByID(id); !ok || session.Organization != directory.OrganizationID(at.Organization) {
+	id := directory.SessionID(call.ID)
+	if session, ok := view.SessionByID(id); !ok || session.Organization != directory.OrganizationID(call.Organization) {
 		return api.None{}, directory.Errorf(directory.KindNotFound, "", "there is no session %q", id)
 	}
-	_, err = s.Propose(ctx, at, &command.EndSessions{ID: id, Cause: endedHere})
+	_, err = s.Propose(ctx, call, &command.EndSessions{ID: id, Cause: causeRevoked})
 	return api.None{}, err
 }
 
 // endUserSessions ends all sessions of a user. Errors: KindNotFound.
-func (s *Service) endUserSessions(ctx context.Context, at api.At, o *state.Organization, _ api.None) (api.None, error) {
-	id := directory.ResourceID(at.ID)
+func (s *Service) endUserSessions(ctx context.Context, call api.Call, o *state.Organization, _ api.None) (api.None, error) {
+	id := directory.ResourceID(call.ID)
 	if _, ok := o.User(id); !ok {
-		return api.None{}, noUser(id)
+		return api.None{}, userNotFound(id)
 	}
-	_, err := s.Propose(ctx, at, &command.EndSessions{User: id, Cause: endedHere})
+	_, err := s.Propose(ctx, call, &command.EndSessions{User: id, Cause: causeRevoked})
 	return api.None{}, err
 }
 
 // endAllSessions signs everybody of an organization out. Errors: KindNotFound.
-func (s *Service) endAllSessions(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	_, err := s.Propose(ctx, at, &command.EndSessions{All: true, Cause: endedHere})
+func (s *Service) endAllSessions(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, call, &command.EndSessions{All: true, Cause: causeRevoked})
 	return api.None{}, err
 }

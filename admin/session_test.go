@@ -20,28 +20,28 @@ func (h *harness) signInLocal(t *testing.T, org, email string) string {
 	id := seal.NewID()
 	_, cookie := seal.MintToken("dom_us_session_")
 	_, challenge := seal.MintToken("c")
-	h.Ledger.Must(directory.OrganizationID(org), &command.OpenLocalSession{
+	h.Ledger.MustApply(directory.OrganizationID(org), &command.OpenLocalSession{
 		ID: directory.SessionID(id), Hash: cookie, Email: email, User: directory.ResourceID(seal.NewID()), Challenge: challenge,
 		ChallengeExpiry: directory.Time(h.Ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
 	})
 	return id
 }
 
-// connected is an organization with a connection and three invited users.
-func (h *harness) connected(t *testing.T, slug string) (c *directory.Connection, users []string) {
+// createConnectedOrganization is an organization with a connection and three invited users.
+func (h *harness) createConnectedOrganization(t *testing.T, slug string) (c *directory.Connection, users []string) {
 	t.Helper()
 	org := h.CreateOrganization(t, slug)
-	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(admintest.NewIssuer(t)))
+	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(admintest.NewIssuer(t)))
 	for _, name := range []string{"ann", "bob", "cyd"} {
-		users = append(users, apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: name + "@" + slug + ".example"}).ID)
+		users = append(users, apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: name + "@" + slug + ".example"}).ID)
 	}
-	return h.StoredConnection(t, org, made.ID), users
+	return h.StoredConnection(t, org, created.ID), users
 }
 
-func (h *harness) sessions(t *testing.T, org, user string, size int) (all []api.PersonSession) {
+func (h *harness) listAllSessions(t *testing.T, org, user string, size int) (all []api.PersonSession) {
 	t.Helper()
 	apitest.EachPage(size, func(p api.Paging) api.NextPage {
-		page := apitest.Run(t, h, api.Do.ListSessions, apitest.At(org), api.SessionQuery{User: user, Paging: p})
+		page := apitest.Run(t, h, api.Do.ListSessions, apitest.AsOperator(org), api.SessionQuery{User: user, Paging: p})
 		all = append(all, page.Sessions...)
 		return page.NextPage
 	})
@@ -50,19 +50,19 @@ func (h *harness) sessions(t *testing.T, org, user string, size int) (all []api.
 
 func TestSessions(t *testing.T) {
 	h := newHarness(t)
-	connection, users := h.connected(t, "acme")
-	elsewhere, others := h.connected(t, "other")
-	org, other := string(connection.Organization), string(elsewhere.Organization)
+	connection, users := h.createConnectedOrganization(t, "acme")
+	otherConnection, others := h.createConnectedOrganization(t, "other")
+	org, other := string(connection.Organization), string(otherConnection.Organization)
 	var ids []string
 	for _, user := range users {
 		for range 3 {
 			ids = append(ids, h.SignIn(t, connection, user, "subject of "+user))
 		}
 	}
-	foreign := h.SignIn(t, elsewhere, others[0], "x")
+	foreign := h.SignIn(t, otherConnection, others[0], "x")
 
 	for _, size := range []int{0, 1, 2, 4} {
-		all := h.sessions(t, org, "", size)
+		all := h.listAllSessions(t, org, "", size)
 		seen := make(map[string]bool)
 		for _, session := range all {
 			seen[session.ID] = true
@@ -71,86 +71,86 @@ func TestSessions(t *testing.T) {
 			t.Fatalf("pages of %d give %d sessions, %d different: %+v", size, len(all), len(seen), all[0])
 		}
 	}
-	if got := h.sessions(t, org, users[1], 0); len(got) != 3 || got[0].User != users[1] {
+	if got := h.listAllSessions(t, org, users[1], 0); len(got) != 3 || got[0].User != users[1] {
 		t.Fatalf("of one user: %+v", got)
 	}
 
-	apitest.WantRefusal(t, h, api.Do.EndSession, apitest.At(org, foreign), directory.KindNotFound, "")
-	apitest.WantRefusal(t, h, api.Do.EndSession, apitest.At(org, "nothing"), directory.KindNotFound, "")
-	apitest.WantRefusal(t, h, api.Do.EndUserSessions, apitest.At(org, others[0]), directory.KindNotFound, "")
-	apitest.WantRefusal(t, h, api.Do.EndAllSessions, apitest.At("nobody"), directory.KindNotFound, "")
-	apitest.Run(t, h, api.Do.EndSession, apitest.At(org, ids[0]))
-	apitest.WantRefusal(t, h, api.Do.EndSession, apitest.At(org, ids[0]), directory.KindNotFound, "")
-	apitest.Run(t, h, api.Do.EndUserSessions, apitest.At(org, users[1]))
-	if got := h.sessions(t, org, "", 0); len(got) != 5 {
+	apitest.WantRejected(t, h, api.Do.EndSession, apitest.AsOperator(org, foreign), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.EndSession, apitest.AsOperator(org, "nothing"), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.EndUserSessions, apitest.AsOperator(org, others[0]), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.EndAllSessions, apitest.AsOperator("nobody"), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.EndSession, apitest.AsOperator(org, ids[0]))
+	apitest.WantRejected(t, h, api.Do.EndSession, apitest.AsOperator(org, ids[0]), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.EndUserSessions, apitest.AsOperator(org, users[1]))
+	if got := h.listAllSessions(t, org, "", 0); len(got) != 5 {
 		t.Fatalf("%d sessions are left", len(got))
 	}
-	apitest.Run(t, h, api.Do.EndAllSessions, apitest.At(org))
-	if got := h.sessions(t, org, "", 0); len(got) != 0 || len(h.sessions(t, other, "", 0)) != 1 {
+	apitest.Run(t, h, api.Do.EndAllSessions, apitest.AsOperator(org))
+	if got := h.listAllSessions(t, org, "", 0); len(got) != 0 || len(h.listAllSessions(t, other, "", 0)) != 1 {
 		t.Fatalf("%d sessions are left, or another organization's ended", len(got))
 	}
 	h.Ledger.Advance(2 * time.Hour)
-	if got := h.sessions(t, other, "", 0); len(got) != 0 {
+	if got := h.listAllSessions(t, other, "", 0); len(got) != 0 {
 		t.Fatal("an expired session is listed")
 	}
 	for _, token := range []string{"AAAA", "MS4y", "eA", "MS4yLg==", "eC4yLmE"} {
-		apitest.WantRefusal(t, h, api.Do.ListSessions, apitest.At(org), directory.KindInvalid, "page_token", api.SessionQuery{Paging: api.Paging{PageToken: token}})
+		apitest.WantRejected(t, h, api.Do.ListSessions, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.SessionQuery{Paging: api.Paging{PageToken: token}})
 	}
-	apitest.WantRefusal(t, h, api.Do.ListSessions, apitest.At(org), directory.KindNotFound, "", api.SessionQuery{User: others[0]})
+	apitest.WantRejected(t, h, api.Do.ListSessions, apitest.AsOperator(org), directory.KindNotFound, "", api.SessionQuery{User: others[0]})
 }
 
 func TestLinks(t *testing.T) {
 	h := newHarness(t)
-	connection, users := h.connected(t, "acme")
-	elsewhere, others := h.connected(t, "other")
-	org, other := string(connection.Organization), string(elsewhere.Organization)
+	connection, users := h.createConnectedOrganization(t, "acme")
+	otherConnection, others := h.createConnectedOrganization(t, "other")
+	org, other := string(connection.Organization), string(otherConnection.Organization)
 	for _, user := range users {
 		h.SignIn(t, connection, user, "subject/"+user+"\u00e4")
 	}
-	h.SignIn(t, elsewhere, others[0], "x")
+	h.SignIn(t, otherConnection, others[0], "x")
 
 	var all []api.Link
 	apitest.EachPage(2, func(p api.Paging) api.NextPage {
-		page := apitest.Run(t, h, api.Do.ListLinks, apitest.At(org), p)
+		page := apitest.Run(t, h, api.Do.ListLinks, apitest.AsOperator(org), p)
 		all = append(all, page.Links...)
 		return page.NextPage
 	})
 	if len(all) != 3 {
 		t.Fatalf("links %+v", all)
 	}
-	hers := apitest.Run(t, h, api.Do.ListUserLinks, apitest.At(org, users[0])).Links
-	if len(hers) != 1 || hers[0].UserName != "ann@acme.example" || hers[0].Issuer != connection.Issuer {
-		t.Fatalf("hers %+v", hers)
+	annLinks := apitest.Run(t, h, api.Do.ListUserLinks, apitest.AsOperator(org, users[0])).Links
+	if len(annLinks) != 1 || annLinks[0].UserName != "ann@acme.example" || annLinks[0].Issuer != connection.Issuer {
+		t.Fatalf("hers %+v", annLinks)
 	}
-	apitest.WantRefusal(t, h, api.Do.DeleteLink, apitest.At(org, users[1], hers[0].ID), directory.KindNotFound, "")
-	apitest.WantRefusal(t, h, api.Do.DeleteLink, apitest.At(other, users[0], hers[0].ID), directory.KindNotFound, "")
-	apitest.Run(t, h, api.Do.DeleteLink, apitest.At(org, users[0], hers[0].ID))
-	apitest.WantRefusal(t, h, api.Do.DeleteLink, apitest.At(org, users[0], hers[0].ID), directory.KindNotFound, "")
-	if left := apitest.Run(t, h, api.Do.ListUserLinks, apitest.At(org, users[0])).Links; len(left) != 0 {
+	apitest.WantRejected(t, h, api.Do.DeleteLink, apitest.AsOperator(org, users[1], annLinks[0].ID), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.DeleteLink, apitest.AsOperator(other, users[0], annLinks[0].ID), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.DeleteLink, apitest.AsOperator(org, users[0], annLinks[0].ID))
+	apitest.WantRejected(t, h, api.Do.DeleteLink, apitest.AsOperator(org, users[0], annLinks[0].ID), directory.KindNotFound, "")
+	if left := apitest.Run(t, h, api.Do.ListUserLinks, apitest.AsOperator(org, users[0])).Links; len(left) != 0 {
 		t.Fatalf("left %+v", left)
 	}
-	if got := h.sessions(t, org, users[0], 0); len(got) != 0 {
+	if got := h.listAllSessions(t, org, users[0], 0); len(got) != 0 {
 		t.Fatal("sessions outlive the link")
 	}
 	for range 2 { // the second time there is nothing left to untie
-		apitest.Run(t, h, api.Do.DeleteLinks, apitest.At(org, users[1]))
+		apitest.Run(t, h, api.Do.DeleteLinks, apitest.AsOperator(org, users[1]))
 	}
-	if left := apitest.Run(t, h, api.Do.ListUserLinks, apitest.At(org, users[1])).Links; len(left) != 0 {
+	if left := apitest.Run(t, h, api.Do.ListUserLinks, apitest.AsOperator(org, users[1])).Links; len(left) != 0 {
 		t.Fatalf("left %+v", left)
 	}
-	apitest.WantRefusal(t, h, api.Do.DeleteLinks, apitest.At(org, "nobody"), directory.KindNotFound, "")
-	apitest.WantRefusal(t, h, api.Do.ListLinks, apitest.At(org), directory.KindInvalid, "page_token", api.Paging{PageToken: "AAAA"})
+	apitest.WantRejected(t, h, api.Do.DeleteLinks, apitest.AsOperator(org, "nobody"), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.ListLinks, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.Paging{PageToken: "AAAA"})
 }
 
 func TestAudit(t *testing.T) {
 	h := newHarness(t)
-	connection, users := h.connected(t, "acme")
+	connection, users := h.createConnectedOrganization(t, "acme")
 	org := string(connection.Organization)
 	apitest.Run(t, h, api.Do.EndUserSessions, apitest.AsOwner(org, users[0]))
 	h.ClaimDomain(t, org, "acme.example")
 	var rows []api.AuditRow
 	apitest.EachPage(1, func(p api.Paging) api.NextPage {
-		page := apitest.Run(t, h, api.Do.ListAudit, apitest.At(org), api.AuditQuery{Paging: p})
+		page := apitest.Run(t, h, api.Do.ListAudit, apitest.AsOperator(org), api.AuditQuery{Paging: p})
 		rows = append(rows, page.Rows...)
 		return page.NextPage
 	})
@@ -165,20 +165,20 @@ func TestAudit(t *testing.T) {
 			t.Fatal("the audit log has a secret")
 		}
 	}
-	apitest.WantRefusal(t, h, api.Do.ListAudit, apitest.At(org), directory.KindInvalid, "page_token", api.AuditQuery{Paging: api.Paging{PageToken: "AAAA"}})
+	apitest.WantRejected(t, h, api.Do.ListAudit, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.AuditQuery{Paging: api.Paging{PageToken: "AAAA"}})
 }
 
 // Who stood for the organization and does not any more is signed out.
-func TestUpdateOrganization_signsFormerOut(t *testing.T) {
+func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 	h := newHarness(t)
-	made := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	created := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
 		BreakGlass: []string{"A@acme.example", "b@it.acme.example"}, SignIn: api.SignInPolicy{SessionLifetime: 3600, RequireSSO: true},
 	}})
-	if made.SignIn.SessionLifetime != 3600 || !made.SignIn.RequireSSO || made.BreakGlass[0] != "a@acme.example" {
-		t.Fatalf("made %+v", made)
+	if created.SignIn.SessionLifetime != 3600 || !created.SignIn.RequireSSO || created.BreakGlass[0] != "a@acme.example" {
+		t.Fatalf("made %+v", created)
 	}
-	org := made.ID
+	org := created.ID
 	root, a, b := h.signInLocal(t, org, "root@acme.example"), h.signInLocal(t, org, "a@acme.example"), h.signInLocal(t, org, "b@it.acme.example")
 	for _, step := range []struct {
 		change string
@@ -188,9 +188,9 @@ func TestUpdateOrganization_signsFormerOut(t *testing.T) {
 		{`{"break_glass": ["b@it.acme.example"]}`, []string{root, b}},
 		{`{"root": {"email": "new@acme.example"}}`, []string{b}},
 	} {
-		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(step.change))
+		apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(step.change))
 		var left []string
-		for _, session := range h.sessions(t, org, "", 0) {
+		for _, session := range h.listAllSessions(t, org, "", 0) {
 			left = append(left, session.ID)
 		}
 		if slices.Sort(left); !slices.Equal(left, slices.Sorted(slices.Values(step.left))) {

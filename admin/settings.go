@@ -13,7 +13,7 @@ import (
 	"domicile/internal/collections"
 )
 
-func showSettings(s *directory.Settings) api.Settings {
+func toAPISettings(s *directory.Settings) api.Settings {
 	return api.Settings{
 		Plans: collections.Map(s.Plans, func(p directory.Plan) api.Plan { return api.Plan(p) }), DefaultPlan: s.DefaultPlan, NewSCIM: s.NewSCIM.String(),
 		SCIMWithoutSignIn: s.SCIMWithoutSignIn, RequestRate: s.RequestRate, ProviderPorts: s.ProviderPorts,
@@ -22,30 +22,30 @@ func showSettings(s *directory.Settings) api.Settings {
 }
 
 // getSettings returns what the operator decided for the region.
-func (s *Service) getSettings(ctx context.Context, _ api.At, _ api.None) (api.Settings, error) {
+func (s *Service) getSettings(ctx context.Context, _ api.Call, _ api.None) (api.Settings, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Settings{}, err
 	}
-	return showSettings(view.Settings()), nil
+	return toAPISettings(view.Settings()), nil
 }
 
 // putSettings changes the named settings of the region, and no others, also while others change those. Errors: KindInvalid
 // with the field, KindStale when the version that was read is not the present one, KindConflict when a plan goes that
 // organizations have.
-func (s *Service) putSettings(ctx context.Context, at api.At, in api.Patch[api.Settings]) (put api.Settings, err error) {
-	asked, err := ledger.ApplyPatch(in, api.Settings{})
+func (s *Service) putSettings(ctx context.Context, call api.Call, in api.Patch[api.Settings]) (out api.Settings, err error) {
+	requested, err := ledger.ApplyPatch(in, api.Settings{})
 	if err != nil {
-		return put, err
+		return out, err
 	}
-	err = ledger.RetryIfUnversioned(asked.Version, func() (err error) {
-		put, err = s.putSettingsOnce(ctx, at, in, asked.Version)
+	err = ledger.RetryIfUnversioned(requested.Version, func() (err error) {
+		out, err = s.putSettingsOnce(ctx, call, in, requested.Version)
 		return err
 	})
-	return put, err
+	return out, err
 }
 
-func (s *Service) putSettingsOnce(ctx context.Context, at api.At, in api.Patch[api.Settings], version uint64) (api.Settings, error) {
+func (s *Service) putSettingsOnce(ctx context.Context, call api.Call, in api.Patch[api.Settings], version uint64) (api.Settings, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Settings{}, err
@@ -54,49 +54,49 @@ func (s *Service) putSettingsOnce(ctx context.Context, at api.At, in api.Patch[a
 	if version != 0 && version != old.Version {
 		return api.Settings{}, directory.Errorf(directory.KindStale, "", "the settings are at version %d, not %d", old.Version, version)
 	}
-	next, err := settingsWith(old, in)
+	next, err := patchSettings(old, in)
 	if err != nil {
 		return api.Settings{}, err
 	}
 	if err := validateSettings(next); err != nil {
 		return api.Settings{}, err
 	}
-	if err := plansFree(view, next); err != nil {
+	if err := checkRemovedPlansUnused(view, next); err != nil {
 		return api.Settings{}, err
 	}
-	result, err := s.Propose(ctx, at, &command.PutSettings{ExpectVersion: old.Version, SettingsFields: command.SettingsFields(next.SettingsFields)})
+	result, err := s.Propose(ctx, call, &command.PutSettings{ExpectVersion: old.Version, SettingsFields: command.SettingsFields(next.SettingsFields)})
 	next.Version = result.Version
-	return showSettings(next), err
+	return toAPISettings(next), err
 }
 
-// settingsWith returns the settings with what a patch names. Where it leaves no plan there is no default one either.
-func settingsWith(old *directory.Settings, in api.Patch[api.Settings]) (*directory.Settings, error) {
-	chosen, err := ledger.ApplyPatch(in, showSettings(old))
+// patchSettings returns the settings with what a patch names. Where it leaves no plan there is no default one either.
+func patchSettings(old *directory.Settings, in api.Patch[api.Settings]) (*directory.Settings, error) {
+	patched, err := ledger.ApplyPatch(in, toAPISettings(old))
 	if err != nil {
 		return nil, err
 	}
-	if len(chosen.Plans) == 0 && !slices.Contains(in.Names(), "default_plan") {
-		chosen.DefaultPlan = ""
+	if len(patched.Plans) == 0 && !slices.Contains(in.FieldNames(), "default_plan") {
+		patched.DefaultPlan = ""
 	}
-	scim, err := directory.ParseProvisioningState(chosen.NewSCIM)
+	scim, err := directory.ParseProvisioningState(patched.NewSCIM)
 	if err != nil {
 		return nil, err
 	}
 	return &directory.Settings{SettingsFields: directory.SettingsFields{
-		Plans: collections.Map(chosen.Plans, func(p api.Plan) directory.Plan { return directory.Plan(p) }), DefaultPlan: chosen.DefaultPlan, NewSCIM: scim,
-		SCIMWithoutSignIn: chosen.SCIMWithoutSignIn, RequestRate: chosen.RequestRate, ProviderPorts: chosen.ProviderPorts,
-		EventDays: chosen.EventDays, EventMegabytes: chosen.EventMegabytes,
+		Plans: collections.Map(patched.Plans, func(p api.Plan) directory.Plan { return directory.Plan(p) }), DefaultPlan: patched.DefaultPlan, NewSCIM: scim,
+		SCIMWithoutSignIn: patched.SCIMWithoutSignIn, RequestRate: patched.RequestRate, ProviderPorts: patched.ProviderPorts,
+		EventDays: patched.EventDays, EventMegabytes: patched.EventMegabytes,
 	}}, nil
 }
 
-// plansFree refuses to drop a plan that an organization has: it would be shut out without anybody having meant it.
-func plansFree(view *state.View, next *directory.Settings) error {
-	gone := make(map[string]bool)
+// checkRemovedPlansUnused refuses to drop a plan that an organization has: it would be shut out without anybody having meant it.
+func checkRemovedPlansUnused(view *state.View, next *directory.Settings) error {
+	removed := make(map[string]bool)
 	for _, plan := range view.Settings().Plans {
-		gone[plan.Name] = planExists(next, plan.Name) != nil
+		removed[plan.Name] = checkPlanExists(next, plan.Name) != nil
 	}
 	for o := range view.Organizations() {
-		if org := o.Record(); gone[org.Plan] {
+		if org := o.Record(); removed[org.Plan] {
 			return directory.Errorf(directory.KindConflict, "plans",
 				"plan %q is the plan of organization %s (%s); change that first", org.Plan, org.Slug, org.ID)
 		}

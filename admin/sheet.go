@@ -18,15 +18,15 @@ import (
 	"domicile/internal/collections"
 )
 
-// sheet is a log as a file for spreadsheets, of any length.
-type sheet struct {
+// csvTable is a log as a file for spreadsheets, of any length.
+type csvTable struct {
 	columns []api.Field
 	rows    iter.Seq[reflect.Value]
 }
 
-// sheetOf makes a file with a column for each field of T that says something by itself.
-func sheetOf[T any](name string, rows iter.Seq[T]) api.Download {
-	var s sheet
+// newCSVDownload makes a file with a column for each field of T that says something by itself.
+func newCSVDownload[T any](name string, rows iter.Seq[T]) api.Download {
+	var s csvTable
 	for _, field := range api.FieldsOf(reflect.TypeFor[T](), nil) {
 		if field.Tag.Get("sheet") != "-" {
 			s.columns = append(s.columns, field)
@@ -38,27 +38,27 @@ func sheetOf[T any](name string, rows iter.Seq[T]) api.Download {
 
 // writeCSV writes the sheet row by row as RFC 4180 wants it, in UTF-8 with a mark by which spreadsheets know that. It
 // stops when ctx ends.
-func (s sheet) writeCSV(ctx context.Context, to io.WriteCloser) error {
+func (s csvTable) writeCSV(ctx context.Context, to io.WriteCloser) error {
 	w := bufio.NewWriterSize(to, 32<<10)
 	cells := make([]string, len(s.columns))
 	for i, column := range s.columns {
 		cells[i] = column.Path
 	}
-	_, err := w.WriteString("\ufeff" + line(cells))
+	_, err := w.WriteString("\ufeff" + formatCSVLine(cells))
 	for row := range s.rows {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			break
 		}
 		for i, column := range s.columns {
-			cells[i] = cellOf(row.FieldByIndex(column.Index).Interface())
+			cells[i] = formatCSVCell(row.FieldByIndex(column.Index).Interface())
 		}
-		_, err = w.WriteString(line(cells))
+		_, err = w.WriteString(formatCSVLine(cells))
 	}
 	return errors.Join(err, w.Flush())
 }
 
-// line joins cells; those that would end too early are quoted.
-func line(cells []string) string {
+// formatCSVLine joins cells; those that would end too early are quoted.
+func formatCSVLine(cells []string) string {
 	quoted := make([]string, len(cells))
 	for i, cell := range cells {
 		if quoted[i] = cell; strings.ContainsAny(cell, "\",\r\n") || strings.TrimSpace(cell) != cell {
@@ -68,33 +68,33 @@ func line(cells []string) string {
 	return strings.Join(quoted, ",") + "\r\n"
 }
 
-func cellOf(v any) string {
+func formatCSVCell(v any) string {
 	switch v := v.(type) {
 	case string:
-		return asText(v)
+		return escapeCSVText(v)
 	case []string:
-		return asText(strings.Join(v, ", "))
+		return escapeCSVText(strings.Join(v, ", "))
 	case time.Time:
 		return v.UTC().Format(time.RFC3339)
 	case []api.AuditChange:
-		return asText(strings.Join(collections.Map(v, api.AuditChange.String), "; "))
+		return escapeCSVText(strings.Join(collections.Map(v, api.AuditChange.String), "; "))
 	default: // a number, or a truth
 		return fmt.Sprint(v)
 	}
 }
 
-// asText keeps a spreadsheet from reading a text as a formula, or as a number that it would show otherwise. Such a text has a ' in front, and
+// escapeCSVText keeps a spreadsheet from reading a text as a formula, or as a number that it would show otherwise. Such a text has a ' in front, and
 // so has one that begins with ': removing the first ' always gives the original text.
-func asText(text string) string {
+func escapeCSVText(text string) string {
 	if text != "" && (strings.ContainsAny(text[:1], "=+-@\t\r\n'") || strings.HasPrefix(text, "＝") || strings.HasPrefix(text, "＋") ||
-		strings.HasPrefix(text, "－") || strings.HasPrefix(text, "＠") || looksLikeAnotherNumber(text)) {
+		strings.HasPrefix(text, "－") || strings.HasPrefix(text, "＠") || isNonCanonicalNumber(text)) {
 		return "'" + text
 	}
 	return text
 }
 
-// looksLikeAnotherNumber reports whether a text is a number that is written in another way: 007, 12E45678, 1.50, or too long a one.
-func looksLikeAnotherNumber(text string) bool {
+// isNonCanonicalNumber reports whether a text is a number that is written in another way: 007, 12E45678, 1.50, or too long a one.
+func isNonCanonicalNumber(text string) bool {
 	if c := text[0]; (c < '0' || c > '9') && c != '.' || len(text) > 400 {
 		return false
 	}

@@ -11,12 +11,12 @@ import (
 	"domicile/internal/api"
 )
 
-// signIns returns the rows of all pages, two at a time, as texts.
-func (h *harness) signIns(t *testing.T, org string, q api.SignInQuery) (rows []string) {
+// listAllSignIns returns the rows of all pages, two at a time, as texts.
+func (h *harness) listAllSignIns(t *testing.T, org string, q api.SignInQuery) (rows []string) {
 	t.Helper()
 	apitest.EachPage(2, func(p api.Paging) api.NextPage {
 		q.Paging = p
-		page := apitest.Run(t, h, api.Do.ListSignIns, apitest.At(org), q)
+		page := apitest.Run(t, h, api.Do.ListSignIns, apitest.AsOperator(org), q)
 		for _, row := range page.Rows {
 			rows = append(rows, fmt.Sprint(row.Outcome, " ", row.UserName, row.Email, " ", row.Reason, row.Reference))
 		}
@@ -27,19 +27,19 @@ func (h *harness) signIns(t *testing.T, org string, q api.SignInQuery) (rows []s
 
 func TestSignIns(t *testing.T) {
 	h := newHarness(t)
-	connection, users := h.connected(t, "acme")
-	elsewhere, others := h.connected(t, "other")
+	connection, users := h.createConnectedOrganization(t, "acme")
+	otherConnection, others := h.createConnectedOrganization(t, "other")
 	org := string(connection.Organization)
-	h.SignIn(t, elsewhere, others[0], "x")
+	h.SignIn(t, otherConnection, others[0], "x")
 	h.SignIn(t, connection, users[0], "ann")
-	refusal := directory.SignIn{At: directory.Time(h.Ledger.Now().UnixMicro()), Way: directory.WayProvider, Connection: connection.ID}
+	refusal := directory.SignIn{At: directory.Time(h.Ledger.Now().UnixMicro()), Method: directory.SignInProvider, Connection: connection.ID}
 	first, second, third := refusal, refusal, refusal
 	first.Reason, first.Reference = "not_provisioned", "4F2A9C01"
 	second.Reason, second.Reference, second.User = "inactive", "0000FFFF", directory.ResourceID(users[1])
-	h.Ledger.Must(connection.Organization, &command.RecordRefusals{Rows: []directory.SignIn{first, second}})
+	h.Ledger.MustApply(connection.Organization, &command.RecordRefusals{Rows: []directory.SignIn{first, second}})
 	h.SignIn(t, connection, users[1], "bob")
 	third.Reason = "token_time"
-	h.Ledger.Must(connection.Organization, &command.RecordRefusals{Rows: []directory.SignIn{third}})
+	h.Ledger.MustApply(connection.Organization, &command.RecordRefusals{Rows: []directory.SignIn{third}})
 
 	const ann, bob = "signed_in ann@acme.example ", "signed_in bob@acme.example "
 	const unknown, inactive, late = "refused  not_provisioned4F2A9C01", "refused bob@acme.example inactive0000FFFF", "refused  token_time"
@@ -58,34 +58,34 @@ func TestSignIns(t *testing.T) {
 		"of another":           {api.SignInQuery{User: others[0]}, nil},
 		"by nobody's name":     {api.SignInQuery{User: "nobody"}, nil},
 	} {
-		if got := h.signIns(t, org, c.query); !slices.Equal(got, c.want) {
+		if got := h.listAllSignIns(t, org, c.query); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
-	if got := h.signIns(t, string(elsewhere.Organization), api.SignInQuery{}); !slices.Equal(got, []string{"signed_in ann@other.example "}) {
+	if got := h.listAllSignIns(t, string(otherConnection.Organization), api.SignInQuery{}); !slices.Equal(got, []string{"signed_in ann@other.example "}) {
 		t.Errorf("the other organization has %q", got)
 	}
-	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, users[1]))
-	if got := h.signIns(t, org, api.SignInQuery{User: users[1]}); !slices.Equal(got, []string{"signed_in bob@acme.example ", "refused bob@acme.example inactive0000FFFF"}) {
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, users[1]))
+	if got := h.listAllSignIns(t, org, api.SignInQuery{User: users[1]}); !slices.Equal(got, []string{"signed_in bob@acme.example ", "refused bob@acme.example inactive0000FFFF"}) {
 		t.Errorf("of a deleted user %q", got)
 	}
 	for _, token := range []string{"AAAA", "%", "MS4xLjE"} {
-		apitest.WantRefusal(t, h, api.Do.ListSignIns, apitest.At(org), directory.KindInvalid, "page_token", api.SignInQuery{Paging: api.Paging{PageToken: token}})
+		apitest.WantRejected(t, h, api.Do.ListSignIns, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.SignInQuery{Paging: api.Paging{PageToken: token}})
 	}
-	apitest.WantRefusal(t, h, api.Do.ListSignIns, apitest.At(org), directory.KindInvalid, "page_size", api.SignInQuery{Paging: api.Paging{PageSize: 201}})
-	apitest.WantRefusal(t, h, api.Do.ListSignIns, apitest.At("nowhere"), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.ListSignIns, apitest.AsOperator(org), directory.KindInvalid, "page_size", api.SignInQuery{Paging: api.Paging{PageSize: 201}})
+	apitest.WantRejected(t, h, api.Do.ListSignIns, apitest.AsOperator("nowhere"), directory.KindNotFound, "")
 }
 
 // Somebody who breaks glass is found by the address.
-func TestSignIns_byAddress(t *testing.T) {
+func TestSignIns_findsBreakGlassSignInByEmail(t *testing.T) {
 	h := newHarness(t)
-	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"}, BreakGlass: []string{"glass@acme.example"},
 	}}).ID
 	h.signInLocal(t, org, "root@acme.example")
 	h.signInLocal(t, org, "glass@acme.example")
 	want := []string{"signed_in root@acme.exampleglass@acme.example "}
-	if got := h.signIns(t, org, api.SignInQuery{User: "Glass@acme.example"}); !slices.Equal(got, want) {
+	if got := h.listAllSignIns(t, org, api.SignInQuery{User: "Glass@acme.example"}); !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
 }

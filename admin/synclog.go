@@ -21,7 +21,7 @@ const (
 	outcomeFailed = "failed" // it was refused, or failed
 )
 
-func outcomeOf(row *directory.SyncRow) string {
+func syncOutcome(row *directory.SyncRow) string {
 	switch {
 	case row.Failed():
 		return outcomeFailed
@@ -33,20 +33,20 @@ func outcomeOf(row *directory.SyncRow) string {
 
 // listSyncLog returns a page of an organization's sync log, newest first. Rows that age out between two pages are missing. Errors:
 // KindInvalid, KindNotFound.
-func (s *Service) listSyncLog(ctx context.Context, at api.At, in api.SyncQuery) (api.SyncLog, error) {
+func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQuery) (api.SyncLog, error) {
 	size, older, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
 		return api.SyncLog{}, err
 	}
-	o, all, err := s.syncRows(ctx, at, &in)
+	o, all, err := s.syncRows(ctx, call, &in)
 	if err != nil {
 		return api.SyncLog{}, err
 	}
 	rest := collections.Filter(all, func(row *directory.SyncRow) bool { return older(row.Seq, row.Ordinal) })
-	rows, next := paging.Take(rest, size, func(row *directory.SyncRow) string { return directory.Pair(row.Seq, row.Ordinal) })
+	rows, next := paging.Take(rest, size, func(row *directory.SyncRow) string { return directory.FormatPair(row.Seq, row.Ordinal) })
 	counts := o.SyncCounts()
 	return api.SyncLog{
-		NextPage: next, Rows: collections.Map(rows, func(row *directory.SyncRow) api.SyncRow { return showSyncRow(row, o) }),
+		NextPage: next, Rows: collections.Map(rows, func(row *directory.SyncRow) api.SyncRow { return toAPISyncRow(row, o) }),
 		Counts: api.SyncCounts{
 			Rows: counts.Rows, Failures: counts.Failures,
 			LastFailure: counts.LastFailure.UTCOrNil(), NotifiedAt: counts.NotifiedAt.UTCOrNil(), Missing: counts.Dropped.UTCOrNil(),
@@ -55,67 +55,67 @@ func (s *Service) listSyncLog(ctx context.Context, at api.At, in api.SyncQuery) 
 }
 
 // saveSyncLog returns all rows that a query is about. Errors: KindInvalid, KindNotFound.
-func (s *Service) saveSyncLog(ctx context.Context, at api.At, in api.SyncQuery) (api.Download, error) {
-	o, rows, err := s.syncRows(ctx, at, &in)
-	return sheetOf("sync-log.csv", collections.MapSeq(rows, func(row *directory.SyncRow) api.SyncRow { return showSyncRow(row, o) })), err
+func (s *Service) saveSyncLog(ctx context.Context, call api.Call, in api.SyncQuery) (api.Download, error) {
+	o, rows, err := s.syncRows(ctx, call, &in)
+	return newCSVDownload("sync-log.csv", collections.MapSeq(rows, func(row *directory.SyncRow) api.SyncRow { return toAPISyncRow(row, o) })), err
 }
 
 // syncRows returns the rows that a query is about, newest first.
-func (s *Service) syncRows(ctx context.Context, at api.At, q *api.SyncQuery) (*state.Organization, iter.Seq[*directory.SyncRow], error) {
-	then, err := within(q.Period)
+func (s *Service) syncRows(ctx context.Context, call api.Call, q *api.SyncQuery) (*state.Organization, iter.Seq[*directory.SyncRow], error) {
+	inPeriod, err := periodFilter(q.Period)
 	if err != nil {
 		return nil, nil, err
 	}
-	o, err := s.Organization(ctx, at)
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return nil, nil, err
 	}
-	wants := syncRowsWanted(q, o)
-	return o, collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool { return then(row.At) && wants(row) }), nil
+	matches := syncRowFilter(q, o)
+	return o, collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool { return inPeriod(row.At) && matches(row) }), nil
 }
 
-// showSyncRow returns a row without its document. Where the identity provider's connection acted, a token or client, it says so in
+// toAPISyncRow returns a row without its document. Where the identity provider's connection acted, a token or client, it says so in
 // the organization's own words. A request that named somebody by id only has the name of today.
-func showSyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
-	shown := api.SyncRow{
-		ID: directory.Pair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Principal: row.Actor, Method: row.Method.String(),
-		Resource: row.Resource, ResourceID: string(row.ID), Name: row.Name, Outcome: outcomeOf(row), Status: row.Status,
+func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
+	out := api.SyncRow{
+		ID: directory.FormatPair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Principal: row.Actor, Method: row.Method.String(),
+		Resource: row.Resource, ResourceID: string(row.ID), Name: row.Name, Outcome: syncOutcome(row), Status: row.Status,
 		ScimType: row.ScimType, Detail: row.Detail, RequestID: row.Request, Client: row.Client, Operations: row.Operations,
 		Changes: row.Changes, Quirks: row.Quirks, LeftOut: row.LeftOut,
 	}
-	if directory.ByProvider(row.Actor) {
-		shown.Principal = o.Record().PrincipalName()
+	if directory.IsProviderActor(row.Actor) {
+		out.Principal = o.Record().PrincipalName()
 	}
-	if user, ok := o.User(row.ID); ok && shown.Name == "" {
-		shown.Name = user.UserName
-	} else if group, ok := o.Group(row.ID); ok && shown.Name == "" {
-		shown.Name = group.DisplayName
+	if user, ok := o.User(row.ID); ok && out.Name == "" {
+		out.Name = user.UserName
+	} else if group, ok := o.Group(row.ID); ok && out.Name == "" {
+		out.Name = group.DisplayName
 	}
-	return shown
+	return out
 }
 
-// syncRowsWanted reports which rows a query is about.
-func syncRowsWanted(q *api.SyncQuery, o *state.Organization) func(*directory.SyncRow) bool {
-	var about []func(*directory.SyncRow) bool
+// syncRowFilter reports which rows a query is about.
+func syncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.SyncRow) bool {
+	var filters []func(*directory.SyncRow) bool
 	if q.User != "" {
 		users := collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool { return row.Resource == "User" })
-		is := rowsAbout(o, q.User, users, func(row *directory.SyncRow) (directory.ResourceID, []string) { return row.ID, []string{row.Name} })
-		about = append(about, func(row *directory.SyncRow) bool { return row.Resource == "User" && is(row) })
+		matchesUser := userRowFilter(o, q.User, users, func(row *directory.SyncRow) (directory.ResourceID, []string) { return row.ID, []string{row.Name} })
+		filters = append(filters, func(row *directory.SyncRow) bool { return row.Resource == "User" && matchesUser(row) })
 	}
 	if q.Group != "" {
-		about = append(about, syncRowsOfGroup(o, q.Group))
+		filters = append(filters, groupRowFilter(o, q.Group))
 	}
 	return func(row *directory.SyncRow) bool {
-		return (q.Outcome == "" || outcomeOf(row) == q.Outcome) &&
-			(len(about) == 0 || slices.ContainsFunc(about, func(is func(*directory.SyncRow) bool) bool { return is(row) }))
+		return (q.Outcome == "" || syncOutcome(row) == q.Outcome) &&
+			(len(filters) == 0 || slices.ContainsFunc(filters, func(matches func(*directory.SyncRow) bool) bool { return matches(row) }))
 	}
 }
 
-// syncRowsOfGroup reports which rows are about a group: by its id or name, or where none has that, by part of a name.
-func syncRowsOfGroup(o *state.Organization, asked string) func(*directory.SyncRow) bool {
-	key := directory.Fold(strings.TrimSpace(asked))
+// groupRowFilter reports which rows are about a group: by its id or name, or where none has that, by part of a name.
+func groupRowFilter(o *state.Organization, query string) func(*directory.SyncRow) bool {
+	key := directory.Fold(strings.TrimSpace(query))
 	return collections.ExactOrSimilar(o.SyncLog(), func(row *directory.SyncRow) bool {
-		return row.Resource == "Group" && (string(row.ID) == asked || directory.Fold(row.Name) == key)
+		return row.Resource == "Group" && (string(row.ID) == query || directory.Fold(row.Name) == key)
 	}, func(row *directory.SyncRow) bool {
 		group, isGroup := o.Group(row.ID)
 		return row.Resource == "Group" && (strings.Contains(directory.Fold(row.Name), key) || isGroup && strings.Contains(group.DisplayNameKey, key))
@@ -123,16 +123,16 @@ func syncRowsOfGroup(o *state.Organization, asked string) func(*directory.SyncRo
 }
 
 // getSyncRow finds a row of the sync log, with its document. Errors: KindNotFound.
-func (s *Service) getSyncRow(_ context.Context, at api.At, o *state.Organization, _ api.None) (api.SyncRow, error) {
-	if seq, ordinal, ok := directory.ParsePair(at.ID); ok {
+func (s *Service) getSyncRow(_ context.Context, call api.Call, o *state.Organization, _ api.None) (api.SyncRow, error) {
+	if seq, ordinal, ok := directory.ParsePair(call.ID); ok {
 		if row, ok := o.SyncRow(seq, ordinal); ok {
-			shown := showSyncRow(row, o)
+			out := toAPISyncRow(row, o)
 			if document := json.RawMessage(row.Document); json.Valid(document) {
-				shown.Document = document
+				out.Document = document
 			}
-			return shown, nil
+			return out, nil
 		}
 	}
 	return api.SyncRow{}, directory.Errorf(directory.KindNotFound, "",
-		"the sync log has no row %q; old rows go after 30 days, or sooner where there are too many of a day", at.ID)
+		"the sync log has no row %q; old rows go after 30 days, or sooner where there are too many of a day", call.ID)
 }

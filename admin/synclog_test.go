@@ -22,7 +22,7 @@ func TestListSyncLog(t *testing.T) {
 		{Actor: "token:1", Resource: "Group", ID: "g1", Name: "Staff", Status: 409, Detail: "taken", Document: document},
 		{Actor: "token:1", Status: 400, Detail: "no JSON", Document: document},
 	}
-	h.Ledger.Must(directory.OrganizationID(org), &command.AppendSyncLog{Rows: rows})
+	h.Ledger.MustApply(directory.OrganizationID(org), &command.AppendSyncLog{Rows: rows})
 	for name, test := range map[string]struct {
 		query api.SyncQuery
 		want  string
@@ -43,18 +43,18 @@ func TestListSyncLog(t *testing.T) {
 				seen := ""
 				apitest.EachPage(size, func(p api.Paging) api.NextPage {
 					test.query.Paging = p
-					page := apitest.Run(t, h, api.Do.ListSyncLog, apitest.At(org), test.query)
+					page := apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), test.query)
 					if page.Counts.Failures != 2 || page.Counts.Rows != 4 {
 						t.Fatalf("counts %+v", page.Counts)
 					}
 					for _, row := range page.Rows {
 						seen += row.ID[strings.Index(row.ID, ".")+1:]
-						whole := apitest.Run(t, h, api.Do.GetSyncRow, apitest.At(org, row.ID))
-						if row.Document != nil || string(whole.Document) != document || whole.Principal != "SCIM provisioning" {
-							t.Fatalf("row %+v is %+v", row, whole)
+						full := apitest.Run(t, h, api.Do.GetSyncRow, apitest.AsOperator(org, row.ID))
+						if row.Document != nil || string(full.Document) != document || full.Principal != "SCIM provisioning" {
+							t.Fatalf("row %+v is %+v", row, full)
 						}
-						if row.Document = whole.Document; !reflect.DeepEqual(row, whole) {
-							t.Fatalf("row %+v is %+v", row, whole)
+						if row.Document = full.Document; !reflect.DeepEqual(row, full) {
+							t.Fatalf("row %+v is %+v", row, full)
 						}
 					}
 					return page.NextPage
@@ -66,7 +66,7 @@ func TestListSyncLog(t *testing.T) {
 		}
 	}
 	for _, id := range []string{"", "1", "x.y", "01.0", "1.0.0", "99999999999999999999.0", "1.-1", "999.0"} {
-		apitest.WantRefusal(t, h, api.Do.GetSyncRow, apitest.At(org, id), directory.KindNotFound, "")
+		apitest.WantRejected(t, h, api.Do.GetSyncRow, apitest.AsOperator(org, id), directory.KindNotFound, "")
 	}
-	apitest.WantRefusal(t, h, api.Do.ListSyncLog, apitest.At(org), directory.KindInvalid, "page_token", api.SyncQuery{Paging: api.Paging{PageToken: "MQ"}})
+	apitest.WantRejected(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.SyncQuery{Paging: api.Paging{PageToken: "MQ"}})
 }

@@ -18,8 +18,8 @@ const hintLength = 4
 
 var tokenKinds = [...]string{directory.TokenBearer: "bearer", directory.TokenAccess: "access", directory.TokenRefresh: "refresh"}
 
-// showToken returns everything but the token itself.
-func showToken(t *directory.Token) api.ScimToken {
+// toAPIToken returns everything but the token itself.
+func toAPIToken(t *directory.Token) api.ScimToken {
 	return api.ScimToken{
 		ID: string(t.ID), Kind: tokenKinds[t.Kind], Client: string(t.Client), Name: t.Name, Hint: t.Hint, Created: t.Created.UTC(),
 		Expires: t.Expires.UTCOrNil(), LastUsed: t.LastUsed.UTCOrNil(), LastIP: t.LastIP,
@@ -28,8 +28,8 @@ func showToken(t *directory.Token) api.ScimToken {
 
 // createToken makes a SCIM bearer token: it is given here and never again. Errors: KindInvalid with the field, KindNotFound,
 // KindForbidden when the plan does not include SCIM, KindTooLarge when the organization has too many tokens.
-func (s *Service) createToken(ctx context.Context, at api.At, in api.NewScimToken) (api.CreatedScimToken, error) {
-	token := &directory.Token{ID: directory.TokenID(s.deps.NewID()), Organization: directory.OrganizationID(at.Organization), Name: strings.TrimSpace(in.Name)}
+func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScimToken) (api.CreatedScimToken, error) {
+	token := &directory.Token{ID: directory.TokenID(s.deps.NewID()), Organization: directory.OrganizationID(call.Organization), Name: strings.TrimSpace(in.Name)}
 	if err := directory.ValidateTokenName(token.Name); err != nil {
 		return api.CreatedScimToken{}, err
 	}
@@ -42,7 +42,7 @@ func (s *Service) createToken(ctx context.Context, at api.At, in api.NewScimToke
 		}
 		token.Expires = directory.Time(in.Expires.UnixMicro())
 	}
-	o, err := s.provisioned(ctx, at)
+	o, err := s.organizationWithSCIM(ctx, call)
 	if err != nil {
 		return api.CreatedScimToken{}, err
 	}
@@ -53,9 +53,9 @@ func (s *Service) createToken(ctx context.Context, at api.At, in api.NewScimToke
 		}
 	}
 	secret, hash := seal.MintToken("dom_" + s.deps.Region.ID + "_")
-	text := secret.Reveal()
-	token.Hint = text[len(text)-hintLength:]
-	result, err := s.Propose(ctx, at, &command.CreateToken{Tokens: []command.NewToken{{
+	plaintext := secret.Reveal()
+	token.Hint = plaintext[len(plaintext)-hintLength:]
+	result, err := s.Propose(ctx, call, &command.CreateToken{Tokens: []command.NewToken{{
 		ID: token.ID, Hash: hash, Name: token.Name, Hint: token.Hint, Expires: token.Expires,
 	}}})
 	if err != nil {
@@ -63,18 +63,18 @@ func (s *Service) createToken(ctx context.Context, at api.At, in api.NewScimToke
 	}
 	token.Created = result.Created
 	return api.CreatedScimToken{
-		ScimToken: showToken(token), Token: api.Secret(text), SCIMBase: s.scimBase(o.Record()), Voided: voided,
+		ScimToken: toAPIToken(token), Token: api.Secret(plaintext), SCIMBase: s.scimBase(o.Record()), Voided: voided,
 	}, nil
 }
 
 // listTokens returns an organization's bearer tokens, oldest first; those of OAuth clients are with their clients. Errors:
 // KindNotFound.
-func (s *Service) listTokens(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.ScimTokens, error) {
-	return api.ScimTokens{Tokens: collections.Map(slices.Collect(o.TokensOf(directory.TokenBearer, "")), showToken)}, nil
+func (s *Service) listTokens(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ScimTokens, error) {
+	return api.ScimTokens{Tokens: collections.Map(slices.Collect(o.TokensOf(directory.TokenBearer, "")), toAPIToken)}, nil
 }
 
 // revokeToken removes a token of any kind; every node refuses it as soon as it has applied the command. Errors: KindNotFound.
-func (s *Service) revokeToken(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	_, err := s.Propose(ctx, at, &command.RevokeToken{ID: directory.TokenID(at.ID)})
+func (s *Service) revokeToken(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, call, &command.RevokeToken{ID: directory.TokenID(call.ID)})
 	return api.None{}, err
 }

@@ -16,7 +16,7 @@ func TestToken(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	soon := time.Now().Add(time.Hour)
-	token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.At(org), api.NewScimToken{Name: "Okta", Expires: &soon})
+	token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: "Okta", Expires: &soon})
 	text := string(token.Token)
 	if region, ok := seal.TokenRegion(text); !ok || region != "us" || !strings.HasSuffix(text, token.Hint) {
 		t.Fatalf("token of region %q with hint %q", region, token.Hint)
@@ -25,18 +25,18 @@ func TestToken(t *testing.T) {
 	if !ok || string(stored.ID) != token.ID || string(stored.Organization) != org || stored.Expires != directory.Time(soon.UnixMicro()) {
 		t.Fatalf("the ledger has %+v", stored)
 	}
-	apitest.Run(t, h, api.Do.CreateScimToken, apitest.At(org), api.NewScimToken{Name: "Second"})
-	if tokens := apitest.Run(t, h, api.Do.ListScimTokens, apitest.At(org)).Tokens; len(tokens) != 2 || tokens[0].Name != "Okta" || tokens[1].Name != "Second" {
+	apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: "Second"})
+	if tokens := apitest.Run(t, h, api.Do.ListScimTokens, apitest.AsOperator(org)).Tokens; len(tokens) != 2 || tokens[0].Name != "Okta" || tokens[1].Name != "Second" {
 		t.Fatalf("listed %v", tokens)
 	}
-	apitest.Run(t, h, api.Do.RevokeScimToken, apitest.At(org, token.ID))
-	apitest.WantRefusal(t, h, api.Do.RevokeScimToken, apitest.At(org, token.ID), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.RevokeScimToken, apitest.AsOperator(org, token.ID))
+	apitest.WantRejected(t, h, api.Do.RevokeScimToken, apitest.AsOperator(org, token.ID), directory.KindNotFound, "")
 	if _, ok := h.Ledger.FSM.View().TokenByHash(seal.HashToken(text)); ok {
 		t.Fatal("a revoked token is still there")
 	}
 }
 
-func TestToken_refusals(t *testing.T) {
+func TestToken_rejectsInvalidInput(t *testing.T) {
 	h := newHarness(t)
 	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
 	past := time.Now().Add(-time.Second)
@@ -53,18 +53,18 @@ func TestToken_refusals(t *testing.T) {
 		"unknown owner": {"nobody", api.NewScimToken{Name: "x"}, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.WantRefusal(t, h, api.Do.CreateScimToken, apitest.At(test.org), test.kind, test.field, test.in)
+			apitest.WantRejected(t, h, api.Do.CreateScimToken, apitest.AsOperator(test.org), test.kind, test.field, test.in)
 		})
 	}
-	token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.At(org), api.NewScimToken{Name: "x"})
-	apitest.WantRefusal(t, h, api.Do.RevokeScimToken, apitest.At(other, token.ID), directory.KindNotFound, "")
+	token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: "x"})
+	apitest.WantRejected(t, h, api.Do.RevokeScimToken, apitest.AsOperator(other, token.ID), directory.KindNotFound, "")
 }
 
-func TestToken_bound(t *testing.T) {
+func TestToken_enforcesLimitPerOrganization(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	for i := range directory.MaxTokens {
-		apitest.Run(t, h, api.Do.CreateScimToken, apitest.At(org), api.NewScimToken{Name: fmt.Sprint(i)})
+		apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: fmt.Sprint(i)})
 	}
-	apitest.WantRefusal(t, h, api.Do.CreateScimToken, apitest.At(org), directory.KindTooLarge, "", api.NewScimToken{Name: "one more"})
+	apitest.WantRejected(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), directory.KindTooLarge, "", api.NewScimToken{Name: "one more"})
 }

@@ -14,9 +14,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// user puts a user of a source into the ledger and returns the id.
-func (h *harness) user(org string, source directory.Source, name, email string) string {
-	h.Ledger.Must(directory.OrganizationID(org), &command.CreateUser{
+// createUser puts a user of a source into the ledger and returns the id.
+func (h *harness) createUser(org string, source directory.Source, name, email string) string {
+	h.Ledger.MustApply(directory.OrganizationID(org), &command.CreateUser{
 		ID: directory.ResourceID(name + "-id"), Source: source, UserFields: command.UserFields{
 			Active: true, UserName: name, UserNameKey: directory.Fold(name), DisplayName: name, Emails: []string{email},
 			Attributes: `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"` + name + `"}`,
@@ -28,18 +28,18 @@ func (h *harness) user(org string, source directory.Source, name, email string) 
 func TestInviteUser(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	made := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: " Ann@Acme.example ", DisplayName: "Ann"})
-	got := apitest.Run(t, h, api.Do.GetUser, apitest.At(org, made.ID))
+	created := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: " Ann@Acme.example ", DisplayName: "Ann"})
+	got := apitest.Run(t, h, api.Do.GetUser, apitest.AsOperator(org, created.ID))
 	if got.UserName != "Ann@Acme.example" || got.Emails[0] != "ann@acme.example" || got.Source != "invited" ||
-		!got.Active || got.DisplayName != "Ann" || got.Modified != made.Modified {
+		!got.Active || got.DisplayName != "Ann" || got.Modified != created.Modified {
 		t.Fatalf("got %+v", got)
 	}
-	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(made.ID))
+	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(created.ID))
 	person, err := schema.Decode(schema.User(), []byte(stored.Attributes.Text()))
 	if err != nil || schema.String(person, "userName") != "Ann@Acme.example" || string(schema.Encode(schema.User(), person)) != stored.Attributes.Text() {
 		t.Fatalf("no canonical document: %s, %v", stored.Attributes.Text(), err)
 	}
-	rows := apitest.Run(t, h, api.Do.ListSyncLog, apitest.At(org), api.SyncQuery{User: "ANN@acme.example"}).Rows
+	rows := apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), api.SyncQuery{User: "ANN@acme.example"}).Rows
 	if len(rows) != 1 || rows[0].Method != "POST" || rows[0].Principal != apitest.Actor {
 		t.Fatalf("logged %+v", rows)
 	}
@@ -57,39 +57,39 @@ func TestInviteUser(t *testing.T) {
 		"organization": {"nobody", api.NewUser{Email: "b@b.example"}, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.WantRefusal(t, h, api.Do.InviteUser, apitest.At(test.org), test.kind, test.field, test.in)
+			apitest.WantRejected(t, h, api.Do.InviteUser, apitest.AsOperator(test.org), test.kind, test.field, test.in)
 		})
 	}
 }
 
-// as is somebody of the organization with an authority.
-func as(authority api.Authority, place ...string) api.At {
-	who := apitest.AsOwner(place...)
-	who.Authority = authority
-	return who
+// callWithAuthority is somebody of the organization with an authority.
+func callWithAuthority(authority api.Authority, ids ...string) api.Call {
+	call := apitest.AsOwner(ids...)
+	call.Authority = authority
+	return call
 }
 
-func TestInviteUser_withAccess(t *testing.T) {
+func TestInviteUser_assignsRolesAndTeams(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	payments := apitest.Run(t, h, api.Do.CreateTeam, apitest.At(org), api.TeamFields{Name: "Payments"})
+	payments := apitest.Run(t, h, api.Do.CreateTeam, apitest.AsOperator(org), api.TeamFields{Name: "Payments"})
 	soon, past := time.Now().Add(time.Hour), time.Now().Add(-time.Hour)
-	ann := apitest.Run(t, h, api.Do.InviteUser, as(api.Administrator, org), api.NewUser{
+	ann := apitest.Run(t, h, api.Do.InviteUser, callWithAuthority(api.Administrator, org), api.NewUser{
 		Email: "ann@acme.example", Role: "administrator", Expires: &soon,
 		Teams: []api.InvitedTeam{{Team: "PAYMENTS", Role: "administrator"}, {Team: payments.ID}},
 	})
-	got := apitest.Run(t, h, api.Do.GetUser, apitest.At(org, ann.ID))
+	got := apitest.Run(t, h, api.Do.GetUser, apitest.AsOperator(org, ann.ID))
 	if got.Invitation == nil || ann.Invitation == nil || !got.Invitation.Expires.Equal(*ann.Invitation.Expires) || got.Invitation.Sent != ann.Invitation.Sent {
 		t.Fatalf("invited %+v, then %+v", ann.Invitation, got.Invitation)
 	}
-	if access := apitest.Run(t, h, api.Do.GetUserAccess, apitest.At(org, ann.ID)); access.Role != "administrator" || len(access.Teams) != 1 || access.Teams[0].Role != "member" {
+	if access := apitest.Run(t, h, api.Do.GetUserAccess, apitest.AsOperator(org, ann.ID)); access.Role != "administrator" || len(access.Teams) != 1 || access.Teams[0].Role != "member" {
 		t.Errorf("what is named last counts: %+v", access)
 	}
 	for name, test := range map[string]struct {
-		who   api.Authority
-		in    api.NewUser
-		kind  directory.Kind
-		field string
+		authority api.Authority
+		in        api.NewUser
+		kind      directory.Kind
+		field     string
 	}{
 		"owner by an administrator":    {api.Administrator, api.NewUser{Role: "owner"}, directory.KindForbidden, "role"},
 		"confirmed by another":         {api.Administrator, api.NewUser{Confirm: true}, directory.KindForbidden, "confirm"},
@@ -100,87 +100,87 @@ func TestInviteUser_withAccess(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.in.Email = "bob@acme.example"
-			apitest.WantRefusal(t, h, api.Do.InviteUser, as(test.who, org), test.kind, test.field, test.in)
+			apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(test.authority, org), test.kind, test.field, test.in)
 		})
 	}
-	apitest.Run(t, h, api.Do.InviteUser, as(api.Owner, org), api.NewUser{Email: "bob@acme.example", Role: "owner"})
+	apitest.Run(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), api.NewUser{Email: "bob@acme.example", Role: "owner"})
 }
 
 // Whom the identity provider deactivated an owner invites again, and says so.
-func TestInviteUser_afterTheProvider(t *testing.T) {
+func TestInviteUser_deactivatedUserRequiresOwnerConfirmation(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	gone := h.user(org, directory.SourceSCIM, "ann@acme.example", "ann@acme.example")
-	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(gone))
-	h.Ledger.Must(directory.OrganizationID(org), &command.ReplaceUser{ID: stored.ID, UserFields: command.UserFields{
+	deactivated := h.createUser(org, directory.SourceSCIM, "ann@acme.example", "ann@acme.example")
+	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(deactivated))
+	h.Ledger.MustApply(directory.OrganizationID(org), &command.ReplaceUser{ID: stored.ID, UserFields: command.UserFields{
 		UserName: stored.UserName, UserNameKey: stored.UserNameKey, Emails: stored.Emails, Attributes: stored.Attributes.Text(),
 	}})
 	ann := api.NewUser{Email: "ann@acme.example"}
-	apitest.WantRefusal(t, h, api.Do.InviteUser, as(api.Owner, org), directory.KindConflict, "confirm", ann)
+	apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), directory.KindConflict, "confirm", ann)
 	ann.Confirm = true
-	apitest.WantRefusal(t, h, api.Do.InviteUser, as(api.Administrator, org), directory.KindForbidden, "confirm", ann)
-	apitest.Run(t, h, api.Do.InviteUser, as(api.Owner, org), ann)
-	apitest.WantRefusal(t, h, api.Do.InviteUser, as(api.Owner, org), directory.KindConflict, "userName", ann)
+	apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(api.Administrator, org), directory.KindForbidden, "confirm", ann)
+	apitest.Run(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), ann)
+	apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), directory.KindConflict, "userName", ann)
 }
 
 func TestSendInvitation(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann@acme.example"})
-	boss := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "boss@acme.example", Role: "owner"})
-	apitest.WantRefusal(t, h, api.Do.SendInvitation, apitest.At(org, ann.ID), directory.KindConflict, "")
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"})
+	boss := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "boss@acme.example", Role: "owner"})
+	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, ann.ID), directory.KindConflict, "")
 	h.Ledger.Advance(2 * time.Minute)
 	end := h.Ledger.Now().Add(time.Hour)
-	if again := apitest.Run(t, h, api.Do.SendInvitation, as(api.Administrator, org, ann.ID), api.InvitationAgain{Expires: &end}); again.Invitation.Expires == nil {
-		t.Errorf("sent again: %+v", again.Invitation)
+	if resent := apitest.Run(t, h, api.Do.SendInvitation, callWithAuthority(api.Administrator, org, ann.ID), api.InvitationAgain{Expires: &end}); resent.Invitation.Expires == nil {
+		t.Errorf("sent again: %+v", resent.Invitation)
 	}
-	apitest.WantRefusal(t, h, api.Do.SendInvitation, apitest.At(org, ann.ID), directory.KindConflict, "")
-	apitest.WantRefusal(t, h, api.Do.SendInvitation, as(api.Administrator, org, boss.ID), directory.KindForbidden, "")
-	apitest.WantRefusal(t, h, api.Do.SendInvitation, apitest.At(org, "nobody"), directory.KindNotFound, "")
-	apitest.Run(t, h, api.Do.ConvertUsers, apitest.At(org), api.UserConversion{IDs: []string{boss.ID}, To: "scim"})
-	apitest.WantRefusal(t, h, api.Do.SendInvitation, apitest.At(org, boss.ID), directory.KindConflict, "")
+	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, ann.ID), directory.KindConflict, "")
+	apitest.WantRejected(t, h, api.Do.SendInvitation, callWithAuthority(api.Administrator, org, boss.ID), directory.KindForbidden, "")
+	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, "nobody"), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.ConvertUsers, apitest.AsOperator(org), api.UserConversion{IDs: []string{boss.ID}, To: "scim"})
+	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, boss.ID), directory.KindConflict, "")
 	h.Ledger.Advance(2 * time.Hour)
-	apitest.WantRefusal(t, h, api.Do.DeleteUser, apitest.At(org, "nobody"), directory.KindNotFound, "")
-	apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann@acme.example"}) // the place is free
+	apitest.WantRejected(t, h, api.Do.DeleteUser, apitest.AsOperator(org, "nobody"), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"}) // the place is free
 }
 
 // Pages of people by what follows from the facts: each person who passes, once, whatever the size of a page.
-func TestListUsers_byAccess(t *testing.T) {
+func TestListUsers_filtersByTeamAndRole(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	apitest.Run(t, h, api.Do.CreateRole, apitest.At(""), api.NewRole{ID: "billing", RoleFields: api.RoleFields{Name: "Billing"}})
-	team := apitest.Run(t, h, api.Do.CreateTeam, apitest.At(org), api.TeamFields{Name: "Payments"})
+	apitest.Run(t, h, api.Do.CreateRole, apitest.AsOperator(""), api.NewRole{ID: "billing", RoleFields: api.RoleFields{Name: "Billing"}})
+	team := apitest.Run(t, h, api.Do.CreateTeam, apitest.AsOperator(org), api.TeamFields{Name: "Payments"})
 	for i := range 20 {
 		name := fmt.Sprintf("user-%02d", i)
 		source := directory.Source(i%2 + 1)
 		if i == 2 {
 			source = directory.SourceRoot
 		}
-		id := h.user(org, source, name, fmt.Sprintf("%c%02d@a.example", 'a'+i%2, i))
+		id := h.createUser(org, source, name, fmt.Sprintf("%c%02d@a.example", 'a'+i%2, i))
 		if i%4 == 0 {
-			apitest.Run(t, h, api.Do.PutTeamMember, api.At{Caller: apitest.At(org).Caller, Organization: org, ID: team.ID, Below: id}, api.Given{})
+			apitest.Run(t, h, api.Do.PutTeamMember, api.Call{Caller: apitest.AsOperator(org).Caller, Organization: org, ID: team.ID, ChildID: id}, api.Given{})
 		}
 		if i%5 == 0 {
-			apitest.Run(t, h, api.Do.GiveRole, api.At{Caller: apitest.At(org).Caller, Organization: org, ID: id, Below: "administrator"}, api.RoleGiven{})
+			apitest.Run(t, h, api.Do.GiveRole, api.Call{Caller: apitest.AsOperator(org).Caller, Organization: org, ID: id, ChildID: "administrator"}, api.RoleGiven{})
 		}
 		if i%6 == 0 {
-			apitest.Run(t, h, api.Do.GiveRole, api.At{Caller: apitest.At(org).Caller, Organization: org, ID: id, Below: "billing"}, api.RoleGiven{})
+			apitest.Run(t, h, api.Do.GiveRole, api.Call{Caller: apitest.AsOperator(org).Caller, Organization: org, ID: id, ChildID: "billing"}, api.RoleGiven{})
 		}
 	}
-	for _, u := range apitest.Run(t, h, api.Do.ListUsers, apitest.At(org), api.UserQuery{Role: "billing"}).Users {
+	for _, u := range apitest.Run(t, h, api.Do.ListUsers, apitest.AsOperator(org), api.UserQuery{Role: "billing"}).Users {
 		want := map[string]string{"user-00": "administrator", "user-06": "member", "user-12": "member", "user-18": "member"}
 		if u.Role != want[u.UserName] || !slices.Equal(u.Roles, []string{"billing"}) {
 			t.Errorf("%s is listed as %q with %q", u.UserName, u.Role, u.Roles)
 		}
 	}
-	for _, listed := range apitest.Run(t, h, api.Do.ListTeams, apitest.At(org), api.TeamQuery{Names: true}).Teams {
+	for _, listed := range apitest.Run(t, h, api.Do.ListTeams, apitest.AsOperator(org), api.TeamQuery{Names: true}).Teams {
 		if listed.ID != team.ID || listed.Name != "Payments" || listed.Members != 0 {
 			t.Errorf("a team to choose: %+v", listed)
 		}
 	}
-	is := func(rule func(i int) bool) (names []string) {
+	usersWhere := func(match func(i int) bool) (names []string) {
 		for i := range 20 {
-			if rule(i) {
+			if match(i) {
 				names = append(names, fmt.Sprintf("user-%02d", i))
 			}
 		}
@@ -190,17 +190,17 @@ func TestListUsers_byAccess(t *testing.T) {
 		query api.UserQuery
 		want  []string
 	}{
-		"team":          {api.UserQuery{Team: "payments"}, is(func(i int) bool { return i%4 == 0 })},
-		"team by id":    {api.UserQuery{Team: team.ID, Source: "scim"}, is(func(i int) bool { return i%4 == 0 })},
-		"role":          {api.UserQuery{Role: "administrator"}, is(func(i int) bool { return i%5 == 0 })},
-		"owner":         {api.UserQuery{Role: "owner"}, is(func(i int) bool { return i == 2 })},
-		"added role":    {api.UserQuery{Role: "billing"}, is(func(i int) bool { return i%6 == 0 })},
-		"everybody":     {api.UserQuery{Role: "member"}, is(func(i int) bool { return i%5 != 0 && i != 2 })},
-		"team and role": {api.UserQuery{Team: "Payments", Role: "billing"}, is(func(i int) bool { return i%12 == 0 })},
-		"search":        {api.UserQuery{Search: " B"}, is(func(i int) bool { return i%2 == 1 })},
-		"search a name": {api.UserQuery{Search: "SER-1"}, is(func(i int) bool { return i >= 10 })},
+		"team":          {api.UserQuery{Team: "payments"}, usersWhere(func(i int) bool { return i%4 == 0 })},
+		"team by id":    {api.UserQuery{Team: team.ID, Source: "scim"}, usersWhere(func(i int) bool { return i%4 == 0 })},
+		"role":          {api.UserQuery{Role: "administrator"}, usersWhere(func(i int) bool { return i%5 == 0 })},
+		"owner":         {api.UserQuery{Role: "owner"}, usersWhere(func(i int) bool { return i == 2 })},
+		"added role":    {api.UserQuery{Role: "billing"}, usersWhere(func(i int) bool { return i%6 == 0 })},
+		"everybody":     {api.UserQuery{Role: "member"}, usersWhere(func(i int) bool { return i%5 != 0 && i != 2 })},
+		"team and role": {api.UserQuery{Team: "Payments", Role: "billing"}, usersWhere(func(i int) bool { return i%12 == 0 })},
+		"search":        {api.UserQuery{Search: " B"}, usersWhere(func(i int) bool { return i%2 == 1 })},
+		"search a name": {api.UserQuery{Search: "SER-1"}, usersWhere(func(i int) bool { return i >= 10 })},
 		"no hit":        {api.UserQuery{Search: "nobody"}, nil},
-		"all of it":     {api.UserQuery{Search: "user-", Team: "Payments", Role: "member"}, is(func(i int) bool { return i%4 == 0 && i%5 != 0 && i != 2 })},
+		"all of it":     {api.UserQuery{Search: "user-", Team: "Payments", Role: "member"}, usersWhere(func(i int) bool { return i%4 == 0 && i%5 != 0 && i != 2 })},
 		"with a prefix": {api.UserQuery{Prefix: "user-0", Search: "a0", Role: "billing"}, []string{"user-00", "user-06"}},
 	} {
 		for _, size := range []int{1, 3, 200} {
@@ -208,7 +208,7 @@ func TestListUsers_byAccess(t *testing.T) {
 				var seen []string
 				apitest.EachPage(size, func(p api.Paging) api.NextPage {
 					test.query.Paging = p
-					page := apitest.Run(t, h, api.Do.ListUsers, apitest.At(org), test.query)
+					page := apitest.Run(t, h, api.Do.ListUsers, apitest.AsOperator(org), test.query)
 					for _, u := range page.Users {
 						seen = append(seen, u.UserName)
 					}
@@ -220,15 +220,15 @@ func TestListUsers_byAccess(t *testing.T) {
 			})
 		}
 	}
-	apitest.WantRefusal(t, h, api.Do.ListUsers, apitest.At(org), directory.KindInvalid, "team", api.UserQuery{Team: "Support"})
-	apitest.WantRefusal(t, h, api.Do.ListUsers, apitest.At(org), directory.KindInvalid, "role", api.UserQuery{Role: "king"})
+	apitest.WantRejected(t, h, api.Do.ListUsers, apitest.AsOperator(org), directory.KindInvalid, "team", api.UserQuery{Team: "Support"})
+	apitest.WantRejected(t, h, api.Do.ListUsers, apitest.AsOperator(org), directory.KindInvalid, "role", api.UserQuery{Role: "king"})
 }
 
 func TestListUsers(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	for i := range 7 {
-		h.user(org, directory.Source(i%3+1), fmt.Sprintf("user-%d", i), fmt.Sprintf("u%d@a.example", i))
+		h.createUser(org, directory.Source(i%3+1), fmt.Sprintf("user-%d", i), fmt.Sprintf("u%d@a.example", i))
 	}
 	for name, test := range map[string]struct {
 		query api.UserQuery
@@ -245,7 +245,7 @@ func TestListUsers(t *testing.T) {
 				var seen []string
 				apitest.EachPage(size, func(p api.Paging) api.NextPage {
 					test.query.Paging = p
-					page := apitest.Run(t, h, api.Do.ListUsers, apitest.At(org), test.query)
+					page := apitest.Run(t, h, api.Do.ListUsers, apitest.AsOperator(org), test.query)
 					for _, u := range page.Users {
 						seen = append(seen, u.UserName)
 					}
@@ -258,37 +258,37 @@ func TestListUsers(t *testing.T) {
 		}
 	}
 	for _, token := range []string{"?", "zz", "MS4", "OS4x", "MS4xLjE", "LTEuMQ"} {
-		apitest.WantRefusal(t, h, api.Do.ListUsers, apitest.At(org), directory.KindInvalid, "page_token", api.UserQuery{Paging: api.Paging{PageToken: token}})
+		apitest.WantRejected(t, h, api.Do.ListUsers, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.UserQuery{Paging: api.Paging{PageToken: token}})
 	}
-	apitest.WantRefusal(t, h, api.Do.ListUsers, apitest.At("nobody"), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.ListUsers, apitest.AsOperator("nobody"), directory.KindNotFound, "")
 }
 
 func TestDeleteUser(t *testing.T) {
 	h := newHarness(t)
-	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme", SCIM: "active"}}).ID
-	provisioned := h.user(org, directory.SourceSCIM, "idp", "idp@a.example")
-	root := h.user(org, directory.SourceRoot, "root", "root@a.example")
-	ann := h.user(org, directory.SourceInvited, "ann", "ann@a.example")
-	bob := h.user(org, directory.SourceInvited, "bob", "bob@a.example")
-	apitest.WantRefusal(t, h, api.Do.DeleteUser, apitest.At(org, provisioned), directory.KindConflict, "")
-	apitest.WantRefusal(t, h, api.Do.DeleteUser, apitest.At(org, root), directory.KindConflict, "", api.UserDeletion{Erase: true})
-	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, bob), api.UserDeletion{Erase: true})
-	apitest.WantRefusal(t, h, api.Do.GetUser, apitest.At(org, bob), directory.KindNotFound, "")
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme", SCIM: "active"}}).ID
+	provisioned := h.createUser(org, directory.SourceSCIM, "idp", "idp@a.example")
+	root := h.createUser(org, directory.SourceRoot, "root", "root@a.example")
+	ann := h.createUser(org, directory.SourceInvited, "ann", "ann@a.example")
+	bob := h.createUser(org, directory.SourceInvited, "bob", "bob@a.example")
+	apitest.WantRejected(t, h, api.Do.DeleteUser, apitest.AsOperator(org, provisioned), directory.KindConflict, "")
+	apitest.WantRejected(t, h, api.Do.DeleteUser, apitest.AsOperator(org, root), directory.KindConflict, "", api.UserDeletion{Erase: true})
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, bob), api.UserDeletion{Erase: true})
+	apitest.WantRejected(t, h, api.Do.GetUser, apitest.AsOperator(org, bob), directory.KindNotFound, "")
 
-	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, ann))
-	apitest.WantRefusal(t, h, api.Do.DeleteUser, apitest.At(org, ann), directory.KindNotFound, "")
-	if gone := apitest.Run(t, h, api.Do.GetUser, apitest.At(org, ann)).Deleted; gone == nil || gone.Actor != apitest.Actor || gone.Expires == nil {
-		t.Fatalf("deleted %+v", gone)
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, ann))
+	apitest.WantRejected(t, h, api.Do.DeleteUser, apitest.AsOperator(org, ann), directory.KindNotFound, "")
+	if deletion := apitest.Run(t, h, api.Do.GetUser, apitest.AsOperator(org, ann)).Deleted; deletion == nil || deletion.Actor != apitest.Actor || deletion.Expires == nil {
+		t.Fatalf("deleted %+v", deletion)
 	}
-	if back := apitest.Run(t, h, api.Do.RestoreUser, apitest.At(org, ann)); back.Deleted != nil || back.UserName != "ann" {
-		t.Fatalf("restored %+v", back)
+	if restored := apitest.Run(t, h, api.Do.RestoreUser, apitest.AsOperator(org, ann)); restored.Deleted != nil || restored.UserName != "ann" {
+		t.Fatalf("restored %+v", restored)
 	}
-	apitest.WantRefusal(t, h, api.Do.RestoreUser, apitest.At(org, ann), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.RestoreUser, apitest.AsOperator(org, ann), directory.KindNotFound, "")
 
-	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, ann))
-	apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "other@a.example"})
-	apitest.Run(t, h, api.Do.EraseUser, apitest.At(org, ann))
-	apitest.WantRefusal(t, h, api.Do.EraseUser, apitest.At(org, ann), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, ann))
+	apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "other@a.example"})
+	apitest.Run(t, h, api.Do.EraseUser, apitest.AsOperator(org, ann))
+	apitest.WantRejected(t, h, api.Do.EraseUser, apitest.AsOperator(org, ann), directory.KindNotFound, "")
 }
 
 func TestListDeletedUsers(t *testing.T) {
@@ -296,13 +296,13 @@ func TestListDeletedUsers(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	var want, seen []string
 	for i := range 5 {
-		id := h.user(org, directory.SourceInvited, fmt.Sprintf("user-%d", i), "x@a.example")
-		apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, id))
+		id := h.createUser(org, directory.SourceInvited, fmt.Sprintf("user-%d", i), "x@a.example")
+		apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, id))
 		want = append(want, id)
 	}
 	slices.Reverse(want)
 	apitest.EachPage(2, func(p api.Paging) api.NextPage {
-		page := apitest.Run(t, h, api.Do.ListDeletedUsers, apitest.At(org), p)
+		page := apitest.Run(t, h, api.Do.ListDeletedUsers, apitest.AsOperator(org), p)
 		for _, u := range page.Users {
 			seen = append(seen, u.ID)
 		}
@@ -311,15 +311,15 @@ func TestListDeletedUsers(t *testing.T) {
 	if !slices.Equal(seen, want) {
 		t.Fatalf("saw %v, want %v", seen, want)
 	}
-	apitest.WantRefusal(t, h, api.Do.ListDeletedUsers, apitest.At(org), directory.KindInvalid, "page_token", api.Paging{PageToken: "eA"})
+	apitest.WantRejected(t, h, api.Do.ListDeletedUsers, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.Paging{PageToken: "eA"})
 }
 
 func TestConvertUsers(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	ann := h.user(org, directory.SourceInvited, "ann", "ann@a.example")
-	idp := h.user(org, directory.SourceSCIM, "idp", "idp@a.example")
-	root := h.user(org, directory.SourceRoot, "root", "root@a.example")
+	ann := h.createUser(org, directory.SourceInvited, "ann", "ann@a.example")
+	idp := h.createUser(org, directory.SourceSCIM, "idp", "idp@a.example")
+	root := h.createUser(org, directory.SourceRoot, "root", "root@a.example")
 	for name, test := range map[string]struct {
 		ids   []string
 		to    string
@@ -334,19 +334,19 @@ func TestConvertUsers(t *testing.T) {
 		"many":       {make([]string, directory.MaxConvert+1), "scim", directory.KindTooLarge, "ids"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.WantRefusal(t, h, api.Do.ConvertUsers, apitest.At(org), test.kind, test.field, api.UserConversion{IDs: test.ids, To: test.to})
+			apitest.WantRejected(t, h, api.Do.ConvertUsers, apitest.AsOperator(org), test.kind, test.field, api.UserConversion{IDs: test.ids, To: test.to})
 		})
 	}
-	if n := apitest.Run(t, h, api.Do.ConvertUsers, apitest.At(org), api.UserConversion{IDs: []string{ann, idp, ann}, To: "scim"}).Converted; n != 1 {
+	if n := apitest.Run(t, h, api.Do.ConvertUsers, apitest.AsOperator(org), api.UserConversion{IDs: []string{ann, idp, ann}, To: "scim"}).Converted; n != 1 {
 		t.Fatalf("converted %d", n)
 	}
-	if u := apitest.Run(t, h, api.Do.GetUser, apitest.At(org, ann)); u.Source != "scim" {
+	if u := apitest.Run(t, h, api.Do.GetUser, apitest.AsOperator(org, ann)); u.Source != "scim" {
 		t.Fatalf("%+v", u)
 	}
-	if n := apitest.Run(t, h, api.Do.ConvertUsers, apitest.At(org), api.UserConversion{IDs: []string{ann}, To: "scim"}).Converted; n != 0 {
+	if n := apitest.Run(t, h, api.Do.ConvertUsers, apitest.AsOperator(org), api.UserConversion{IDs: []string{ann}, To: "scim"}).Converted; n != 0 {
 		t.Fatalf("converted %d again", n)
 	}
-	if log := apitest.Run(t, h, api.Do.ListSyncLog, apitest.At(org)).Rows; len(log) != 2 || log[0].Outcome != "noop" || log[1].Method != "convert" {
+	if log := apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org)).Rows; len(log) != 2 || log[0].Outcome != "noop" || log[1].Method != "convert" {
 		t.Fatalf("logged %+v", log)
 	}
 }
@@ -354,17 +354,17 @@ func TestConvertUsers(t *testing.T) {
 func TestRenameUsers(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	h.user(org, directory.SourceInvited, "ann", "ann@a.example")
-	h.user(org, directory.SourceSCIM, "bob", "bob@a.example")
-	twin := h.user(org, directory.SourceInvited, "twin", "bob@a.example")
-	h.user(org, directory.SourceRoot, "root", "root@a.example")
-	plan := apitest.Run(t, h, api.Do.RenameUsers, apitest.At(org), api.UserRenaming{DryRun: true})
+	h.createUser(org, directory.SourceInvited, "ann", "ann@a.example")
+	h.createUser(org, directory.SourceSCIM, "bob", "bob@a.example")
+	twin := h.createUser(org, directory.SourceInvited, "twin", "bob@a.example")
+	h.createUser(org, directory.SourceRoot, "root", "root@a.example")
+	plan := apitest.Run(t, h, api.Do.RenameUsers, apitest.AsOperator(org), api.UserRenaming{DryRun: true})
 	if plan.Count != 2 || len(plan.Renames) != 2 || plan.CollisionCount != 1 || plan.Collisions[0].Address != "bob@a.example" {
 		t.Fatalf("planned %+v", plan)
 	}
-	apitest.WantRefusal(t, h, api.Do.RenameUsers, apitest.At(org), directory.KindConflict, "userName")
-	apitest.Run(t, h, api.Do.DeleteUser, apitest.At(org, twin), api.UserDeletion{Erase: true})
-	if done := apitest.Run(t, h, api.Do.RenameUsers, apitest.At(org)); len(done.Renames) != 2 {
+	apitest.WantRejected(t, h, api.Do.RenameUsers, apitest.AsOperator(org), directory.KindConflict, "userName")
+	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, twin), api.UserDeletion{Erase: true})
+	if done := apitest.Run(t, h, api.Do.RenameUsers, apitest.AsOperator(org)); len(done.Renames) != 2 {
 		t.Fatalf("renamed %+v", done)
 	}
 	for _, name := range []string{"ann@a.example", "bob@a.example", "root"} {

@@ -13,42 +13,42 @@ import (
 
 // updateUser changes a person's name and address. Errors: KindInvalid with the field, KindNotFound, KindForbidden for an owner; KindConflict
 // for people whom the identity provider manages, and where the address is somebody else's.
-func (s *Service) updateUser(ctx context.Context, at api.At, in api.Patch[api.UserChange]) (api.UserWithGroups, error) {
-	id := directory.ResourceID(at.ID)
-	err := s.Change(ctx, at, func(_ *state.View, o *state.Organization) error {
+func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[api.UserChange]) (api.UserWithGroups, error) {
+	id := directory.ResourceID(call.ID)
+	err := s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
 		u, ok := o.User(id)
 		if !ok {
-			return noUser(id)
+			return userNotFound(id)
 		}
-		if locked(o, u.Source) {
+		if isManagedByIdP(o, u.Source) {
 			return directory.Errorf(directory.KindConflict, "", "%s names this user: change it at the identity provider", o.Record().PrincipalName())
 		}
-		chosen, err := ledger.ApplyPatch(in, api.UserChange{DisplayName: u.DisplayName, Email: u.Email()})
+		patched, err := ledger.ApplyPatch(in, api.UserChange{DisplayName: u.DisplayName, Email: u.Email()})
 		if err != nil {
 			return err
 		}
-		change, err := s.changeOf(o, at, u, &chosen)
+		change, err := s.buildUserChange(o, call, u, &patched)
 		if err != nil {
 			return err
 		}
-		_, err = s.ProposeNoted(ctx, at, directory.SyncPatch, change)
+		_, err = s.ProposeWithSyncNote(ctx, call, directory.SyncPatch, change)
 		return err
 	})
 	if err != nil {
 		return api.UserWithGroups{}, err
 	}
-	return s.getUser(ctx, at, api.None{})
+	return s.getUser(ctx, call, api.None{})
 }
 
-// changeOf returns the command that gives a user the name and the address that were chosen.
-func (s *Service) changeOf(o *state.Organization, at api.At, u *directory.User, chosen *api.UserChange) (command.Payload, error) {
-	name, address := strings.TrimSpace(chosen.DisplayName), strings.TrimSpace(chosen.Email)
-	moves := directory.Fold(address) != u.Email()
-	if moves && directory.Fold(name) == u.Email() { // there was no other name
+// buildUserChange returns the command that gives a user the name and the address that were chosen.
+func (s *Service) buildUserChange(o *state.Organization, call api.Call, u *directory.User, in *api.UserChange) (command.Payload, error) {
+	name, address := strings.TrimSpace(in.DisplayName), strings.TrimSpace(in.Email)
+	emailChanged := directory.Fold(address) != u.Email()
+	if emailChanged && directory.Fold(name) == u.Email() { // there was no other name
 		name = address
 	}
-	if moves {
-		if err := validateAddress(address); err != nil {
+	if emailChanged {
+		if err := validateEmail(address); err != nil {
 			return nil, err
 		}
 	}
@@ -62,19 +62,19 @@ func (s *Service) changeOf(o *state.Organization, at api.At, u *directory.User, 
 	if name != u.DisplayName {
 		next.DisplayName, next.Attributes = name, directory.WithDisplayName(next.Attributes, name)
 	}
-	if chosen.Active != nil && *chosen.Active != u.Active {
-		if err := s.mayChangeState(o, at, u, moves); err != nil {
+	if in.Active != nil && *in.Active != u.Active {
+		if err := s.checkCanSetActive(o, call, u, emailChanged); err != nil {
 			return nil, err
 		}
-		next = next.WithActive(*chosen.Active)
+		next = next.WithActive(*in.Active)
 	}
-	if !moves {
+	if !emailChanged {
 		return &command.ReplaceUser{ID: u.ID, ExpectVersion: u.Version, UserFields: next}, nil
 	}
-	if err := s.access.MayMove(o, at, u); err != nil {
+	if err := s.access.CheckCanChangeEmail(o, call, u); err != nil {
 		return nil, err
 	}
-	if err := s.access.StaysOwned(o, at, u.ID); err != nil { // a slip would lock everybody out
+	if err := s.access.CheckNotLastOwner(o, call, u.ID); err != nil { // a slip would lock everybody out
 		return nil, err
 	}
 	next.Emails, next.Attributes = []string{directory.Fold(address)}, directory.WithEmail(next.Attributes, address)

@@ -16,16 +16,16 @@ import (
 // among so many a page is full soon.
 const maxSorted = 2000
 
-// sortedUsers returns a page of users by name.
-func (s *Service) sortedUsers(at api.At, o *state.Organization, q *userQuery, size int, after string) (api.Users, error) {
+// listUsersByName returns a page of users by name.
+func (s *Service) listUsersByName(call api.Call, o *state.Organization, q *userQuery, size int, after string) (api.Users, error) {
 	name, number, _ := strings.Cut(after, "\x00")
 	_, last, ok := directory.ParsePair(number)
 	if after != "" && !ok {
 		return api.Users{}, paging.InvalidToken()
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
-	passes := func(u *directory.User) bool { return q.passes(o, u, now) }
-	rows, total := collections.Filter(o.UsersSorted(name, directory.Number(last)), passes), -1
+	matches := func(u *directory.User) bool { return q.matches(o, u, now) }
+	rows, total := collections.Filter(o.UsersSorted(name, directory.Number(last)), matches), -1
 	if all := (userQuery{source: q.source}); *q == all {
 		total = 0
 		for source := directory.SourceSCIM; source.Valid(); source++ {
@@ -33,35 +33,35 @@ func (s *Service) sortedUsers(at api.At, o *state.Organization, q *userQuery, si
 				total += o.UserCount(source)
 			}
 		}
-	} else if few, err := s.fewUsers(o, q, passes); err != nil {
+	} else if matched, err := s.collectMatchingUsers(o, q, matches); err != nil {
 		return api.Users{}, err
-	} else if len(few) <= maxSorted {
-		total = len(few)
-		rows = collections.Filter(slices.Values(few), func(u *directory.User) bool {
+	} else if len(matched) <= maxSorted {
+		total = len(matched)
+		rows = collections.Filter(slices.Values(matched), func(u *directory.User) bool {
 			return cmp.Or(strings.Compare(state.SortName(u), name), cmp.Compare(u.Number, directory.Number(last))) > 0
 		})
 	}
 	users, next := paging.Take(rows, size, func(u *directory.User) string {
 		return state.SortName(u) + "\x00" + paging.FormatNumber(uint32(u.Number))
 	})
-	found := api.Users{NextPage: next, Users: usersWithRoles(at, o, users, now)}
+	found := api.Users{NextPage: next, Users: toAPIUsersWithRoles(call, o, users, now)}
 	if total >= 0 {
 		found.Total = &total
 	}
 	return found, nil
 }
 
-// fewUsers returns those that pass by name, or some of them where there are more than maxSorted.
-func (s *Service) fewUsers(o *state.Organization, q *userQuery, passes func(*directory.User) bool) ([]*directory.User, error) {
+// collectMatchingUsers returns those that pass by name, or some of them where there are more than maxSorted.
+func (s *Service) collectMatchingUsers(o *state.Organization, q *userQuery, matches func(*directory.User) bool) ([]*directory.User, error) {
 	rows, _, err := s.usersAfter(o, q, "")
 	if err != nil {
 		return nil, err
 	}
-	few, _ := paging.Take(collections.Filter(rows, passes), maxSorted+1, func(*directory.User) string { return "" })
-	if len(few) <= maxSorted {
-		slices.SortFunc(few, func(a, b *directory.User) int {
+	users, _ := paging.Take(collections.Filter(rows, matches), maxSorted+1, func(*directory.User) string { return "" })
+	if len(users) <= maxSorted {
+		slices.SortFunc(users, func(a, b *directory.User) int {
 			return cmp.Or(strings.Compare(state.SortName(a), state.SortName(b)), cmp.Compare(a.Number, b.Number))
 		})
 	}
-	return few, nil
+	return users, nil
 }

@@ -12,24 +12,24 @@ import (
 func TestUpdateUser_onlyOwnersActivate(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann@acme.example"}).ID
-	refused := func(who api.Authority, patch string, want directory.Kind) {
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"}).ID
+	wantRejected := func(authority api.Authority, patch string, want directory.Kind) {
 		t.Helper()
-		if _, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, as(who, org, ann), changes(t, patch)); directory.KindOf(err) != want {
+		if _, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, callWithAuthority(authority, org, ann), parseUserPatch(t, patch)); directory.KindOf(err) != want {
 			t.Errorf("%s: %v, want %v", patch, err, want)
 		}
 	}
-	refused(api.Administrator, `{"active":false}`, directory.KindForbidden)
-	apitest.Run(t, h, api.Do.UpdateUser, as(api.Owner, org, ann), changes(t, `{"active":false}`))
-	if renamed := apitest.Run(t, h, api.Do.UpdateUser, as(api.Administrator, org, ann), changes(t, `{"display_name":"Ann"}`)); renamed.Active {
+	wantRejected(api.Administrator, `{"active":false}`, directory.KindForbidden)
+	apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Owner, org, ann), parseUserPatch(t, `{"active":false}`))
+	if renamed := apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Administrator, org, ann), parseUserPatch(t, `{"display_name":"Ann"}`)); renamed.Active {
 		t.Error("a change of the name has activated her")
 	}
 	if stored, _ := h.StoredOrganization(org).User(directory.ResourceID(ann)); !strings.Contains(stored.Attributes.Text(), `"active":false`) {
 		t.Errorf("her document is %s", stored.Attributes.Text())
 	}
-	refused(api.Administrator, `{"active":true}`, directory.KindForbidden)
-	refused(api.Owner, `{"active":true,"email":"lee@acme.example"}`, directory.KindInvalid)
-	if !apitest.Run(t, h, api.Do.UpdateUser, as(api.Owner, org, ann), changes(t, `{"active":true}`)).Active {
+	wantRejected(api.Administrator, `{"active":true}`, directory.KindForbidden)
+	wantRejected(api.Owner, `{"active":true,"email":"lee@acme.example"}`, directory.KindInvalid)
+	if !apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Owner, org, ann), parseUserPatch(t, `{"active":true}`)).Active {
 		t.Error("she is not active")
 	}
 }

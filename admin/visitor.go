@@ -18,10 +18,10 @@ const (
 	// EnterPath is where links lead that open a browser; the secret follows.
 	EnterPath = "/enter/"
 
-	// visitLife is how long a browser stays open after its link was followed.
-	visitLife = 12 * time.Hour
-	// maxKeyText bounds what is looked at of a stranger's secret or cookie.
-	maxKeyText = 400
+	// linkSessionLifetime is how long a browser stays open after its link was followed.
+	linkSessionLifetime = 12 * time.Hour
+	// maxCredentialLength bounds what is looked at of a stranger's secret or cookie.
+	maxCredentialLength = 400
 )
 
 func (s *Service) linkURL(secret string) api.Secret {
@@ -30,76 +30,76 @@ func (s *Service) linkURL(secret string) api.Secret {
 
 // CallerByKey says as what a program uses the console that brings a key. Errors: KindUnauthenticated, KindUnavailable.
 func (s *Service) CallerByKey(ctx context.Context, secret, ip string) (api.Caller, error) {
-	key, err := s.keyOf(ctx, secret)
+	key, err := s.findKeyBySecret(ctx, secret)
 	if err != nil {
 		return api.Caller{}, err
 	}
-	if key.Kind != directory.KeyOfProgram {
-		return api.Caller{}, notAKey()
+	if key.Kind != directory.KeyAPI {
+		return api.Caller{}, invalidKeyError()
 	}
-	s.used(key, ip)
-	return callerWith(key), nil
+	s.recordKeyUse(key, ip)
+	return newKeyCaller(key), nil
 }
 
 // CallerByCookie says as what a browser uses the console that a link opened. Errors: KindUnauthenticated, KindUnavailable.
 func (s *Service) CallerByCookie(ctx context.Context, cookie, ip string) (api.Caller, error) {
-	if len(cookie) > maxKeyText {
-		return api.Caller{}, notAKey()
+	if len(cookie) > maxCredentialLength {
+		return api.Caller{}, invalidKeyError()
 	}
-	visit, err := s.cookies.OpenText(cookie, nil)
-	if err != nil || len(visit) != len(directory.Hash{})+8 {
-		return api.Caller{}, notAKey()
+	payload, err := s.cookies.OpenText(cookie, nil)
+	if err != nil || len(payload) != len(directory.Hash{})+8 {
+		return api.Caller{}, invalidKeyError()
 	}
-	end := binary.BigEndian.Uint64(visit[len(directory.Hash{}):])
-	if uint64(s.deps.Now().Unix()) >= end { //nolint:gosec // after 1970
-		return api.Caller{}, notAKey()
+	expiry := binary.BigEndian.Uint64(payload[len(directory.Hash{}):])
+	if uint64(s.deps.Now().Unix()) >= expiry { //nolint:gosec // after 1970
+		return api.Caller{}, invalidKeyError()
 	}
-	key, err := s.keyBy(ctx, directory.Hash(visit[:len(directory.Hash{})]))
+	key, err := s.findKeyByHash(ctx, directory.Hash(payload[:len(directory.Hash{})]))
 	if err != nil {
 		return api.Caller{}, err
 	}
-	s.used(key, ip)
-	return callerWith(key), nil
+	s.recordKeyUse(key, ip)
+	return newKeyCaller(key), nil
 }
 
-func (s *Service) used(key *directory.Key, ip string) {
-	if s.deps.Used != nil {
-		s.deps.Used(key.Organization, directory.TokenID(key.ID), directory.Time(s.deps.Now().UnixMicro()), ip)
+func (s *Service) recordKeyUse(key *directory.Key, ip string) {
+	if s.deps.OnKeyUse != nil {
+		s.deps.OnKeyUse(key.Organization, directory.TokenID(key.ID), directory.Time(s.deps.Now().UnixMicro()), ip)
 	}
 }
 
-// callerWith returns the caller that a key stands for: a program, the browser that opened a console link, or the guest of a set-up link.
+// newKeyCaller returns the caller that a key stands for: a program, the browser that opened a console link, or the guest of a set-up link.
 // The guest may also read the organization's name.
-func callerWith(key *directory.Key) api.Caller {
+func newKeyCaller(key *directory.Key) api.Caller {
 	caller := api.Caller{
 		Actor: directory.ActorKeyPrefix + string(key.ID), Name: key.Name, Authority: api.Operator, Organization: string(key.Organization),
-		Rights: key.EffectiveRights(), Organizations: idsOf[string](key.Organizations), Attributes: key.Attributes,
+		Rights: key.EffectivePermissions(), Organizations: convertIDs[string](key.Organizations), Attributes: key.Attributes,
 	}
 	if key.Organization != "" {
 		caller.Authority = api.Owner
 	}
 	switch key.Kind {
-	case directory.KeyOfBrowser:
+	case directory.KeyConsoleLink:
 		caller.Actor, caller.Name = key.Actor, "Operator"
-	case directory.KeyOfGuest:
+	case directory.KeySetupLink:
 		caller.Guest, caller.ReturnURL = true, key.ReturnURL
 		caller.Rights = append(slices.Clip(key.Rights), "organizations:read")
 	}
 	return caller
 }
 
-// keyOf finds the key with a secret. What does not look like one of this region is refused without asking the ledger.
-func (s *Service) keyOf(ctx context.Context, secret string) (*directory.Key, error) {
+// findKeyBySecret finds the key with a secret. What does not look like one of this region is refused without asking the ledger.
+func (s *Service) findKeyBySecret(ctx context.Context, secret string) (*directory.Key, error) {
 	rest, ours := strings.CutPrefix(secret, "dom_"+s.deps.Region.ID+"_")
-	if !ours || len(secret) > maxKeyText || !strings.HasPrefix(rest, "key_") && !strings.HasPrefix(rest, "link_") {
-		return nil, notAKey()
+	if !ours || len(secret) > maxCredentialLength || !strings.HasPrefix(rest, "key_") && !strings.HasPrefix(rest, "link_") {
+		return nil, invalidKeyError()
 	}
-	return s.keyBy(ctx, seal.HashToken(secret))
+	return s.findKeyByHash(ctx, seal.HashToken(secret))
 }
 
-// keyBy finds a key that is good now, in this node's memory. Only where it is not there it costs a confirmed view: it may have been made
+// findKeyByHash finds a key that is good now, in this node's memory. Only where it is not there it costs a confirmed view: it may have been made
 // on another node a moment ago.
-func (s *Service) keyBy(ctx context.Context, hash directory.Hash) (*directory.Key, error) {
+func (s *Service) findKeyByHash(ctx context.Context, hash directory.Hash) (*directory.Key, error) {
 	now := directory.Time(s.deps.Now().UnixMicro())
 	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
 		view, err := s.deps.Viewer.View(ctx, freshness)
@@ -110,10 +110,10 @@ func (s *Service) keyBy(ctx context.Context, hash directory.Hash) (*directory.Ke
 			return key, nil
 		}
 	}
-	return nil, notAKey()
+	return nil, invalidKeyError()
 }
 
-func notAKey() error {
+func invalidKeyError() error {
 	return directory.Errorf(directory.KindUnauthenticated, "", "this is no key of the region, or it was revoked, or its time is over")
 }
 
@@ -121,7 +121,7 @@ func notAKey() error {
 type Link struct {
 	Once         bool   // the link opens the console for one browser, with the rights of the person who made the link
 	Organization string // slug of the one that a guest sets up; "" for the region
-	Visitor      api.Caller
+	Caller       api.Caller
 }
 
 // FindLink finds a link by its secret and changes nothing. Errors: KindUnauthenticated, KindUnavailable.
@@ -131,43 +131,43 @@ func (s *Service) FindLink(ctx context.Context, secret string) (Link, error) {
 }
 
 func (s *Service) findLink(ctx context.Context, secret string) (Link, *directory.Key, error) {
-	key, err := s.keyOf(ctx, secret)
+	key, err := s.findKeyBySecret(ctx, secret)
 	if err != nil {
 		return Link{}, nil, err
 	}
-	once := key.Kind == directory.KeyOfBrowser
-	if key.Kind == directory.KeyOfProgram || once && key.Opened != 0 {
-		return Link{}, nil, notAKey()
+	once := key.Kind == directory.KeyConsoleLink
+	if key.Kind == directory.KeyAPI || once && key.Opened != 0 {
+		return Link{}, nil, invalidKeyError()
 	}
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return Link{}, nil, err
 	}
-	link := Link{Once: once, Visitor: callerWith(key)}
+	link := Link{Once: once, Caller: newKeyCaller(key)}
 	if o, ok := view.Organization(key.Organization); ok {
 		link.Organization = o.Record().Slug
 	}
 	return link, key, nil
 }
 
-// Enter follows a link and returns the cookie of the browser that it opens, and how long that is good. Errors: KindUnauthenticated,
+// RedeemLink follows a link and returns the cookie of the browser that it opens, and how long that is good. Errors: KindUnauthenticated,
 // KindReplayed for one that opens once and did, KindUnavailable.
-func (s *Service) Enter(ctx context.Context, secret string) (link Link, cookie string, life time.Duration, err error) {
+func (s *Service) RedeemLink(ctx context.Context, secret string) (link Link, cookie string, lifetime time.Duration, err error) {
 	link, key, err := s.findLink(ctx, secret)
 	if err != nil {
 		return Link{}, "", 0, err
 	}
 	now := s.deps.Now()
-	end := now.Add(visitLife)
+	expiry := now.Add(linkSessionLifetime)
 	if key.Opened == 0 {
-		at := api.At{Caller: link.Visitor, Organization: string(key.Organization)}
-		if _, err := s.Propose(ctx, at, &command.OpenKey{ID: key.ID, Expires: directory.Time(end.UnixMicro())}); err != nil {
+		call := api.Call{Caller: link.Caller, Organization: string(key.Organization)}
+		if _, err := s.Propose(ctx, call, &command.OpenKey{ID: key.ID, Expires: directory.Time(expiry.UnixMicro())}); err != nil {
 			return Link{}, "", 0, err
 		}
 	}
-	if !link.Once && key.Expires.UTC().Before(end) {
-		end = key.Expires.UTC()
+	if !link.Once && key.Expires.UTC().Before(expiry) {
+		expiry = key.Expires.UTC()
 	}
-	visit := binary.BigEndian.AppendUint64(slices.Clone(key.Hash[:]), uint64(end.Unix())) //nolint:gosec // after 1970
-	return link, s.cookies.SealText(visit, nil), end.Sub(now), nil
+	payload := binary.BigEndian.AppendUint64(slices.Clone(key.Hash[:]), uint64(expiry.Unix())) //nolint:gosec // after 1970
+	return link, s.cookies.SealText(payload, nil), expiry.Sub(now), nil
 }

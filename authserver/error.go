@@ -41,13 +41,13 @@ type Error struct {
 // Error implements error.
 func (e *Error) Error() string { return string(e.Code) + ": " + e.Detail }
 
-// Refuse returns an Error with a formatted and sanitized detail.
-func Refuse(code Code, format string, args ...any) *Error {
-	return &Error{Code: code, Detail: strings.Map(printable, fmt.Sprintf(format, args...))}
+// NewError returns an Error with a formatted and sanitized detail.
+func NewError(code Code, format string, args ...any) *Error {
+	return &Error{Code: code, Detail: strings.Map(sanitizeRune, fmt.Sprintf(format, args...))}
 }
 
-// printable keeps what an error_description may hold.
-func printable(r rune) rune {
+// sanitizeRune keeps what an error_description may hold.
+func sanitizeRune(r rune) rune {
 	switch {
 	case r == '"' || r == '\\':
 		return '\''

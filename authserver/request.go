@@ -13,43 +13,43 @@ type Request struct {
 	Form          url.Values // of the body alone: credentials must not be in an address (RFC 6749 §2.3.1)
 }
 
-// Once refuses repeated parameters (RFC 6749 §3.1, §3.2).
-func Once(values url.Values) error {
+// RejectDuplicates refuses repeated parameters (RFC 6749 §3.1, §3.2).
+func RejectDuplicates(values url.Values) error {
 	for name, list := range values {
 		if len(list) > 1 {
-			return Refuse(CodeInvalidRequest, "parameter %s is given more than once", name)
+			return NewError(CodeInvalidRequest, "parameter %s is given more than once", name)
 		}
 	}
 	return nil
 }
 
-// Client returns who the client says it is: by client_secret_basic or client_secret_post (RFC 6749 §2.3.1), not both. A public client
+// ClientCredentials returns who the client says it is: by client_secret_basic or client_secret_post (RFC 6749 §2.3.1), not both. A public client
 // has no secret.
-func (r *Request) Client() (id, secret string, err error) {
-	posted := r.Form.Get("client_id")
+func (r *Request) ClientCredentials() (id, secret string, err error) {
+	formID := r.Form.Get("client_id")
 	if r.Authorization == "" {
-		return posted, r.Form.Get("client_secret"), nil
+		return formID, r.Form.Get("client_secret"), nil
 	}
-	id, secret, ok := basic(r.Authorization)
+	id, secret, ok := parseBasicAuth(r.Authorization)
 	switch {
 	case !ok:
-		return "", "", Refuse(CodeInvalidClient, "the Authorization header must be: Basic, and base64 of the client's id and secret")
+		return "", "", NewError(CodeInvalidClient, "the Authorization header must be: Basic, and base64 of the client's id and secret")
 	case r.Form.Has("client_secret"):
-		return "", "", Refuse(CodeInvalidRequest, "send the client's secret once: by HTTP Basic, or as client_secret")
-	case posted != "" && posted != id:
-		return "", "", Refuse(CodeInvalidRequest, "client_id is not the client of the Authorization header")
+		return "", "", NewError(CodeInvalidRequest, "send the client's secret once: by HTTP Basic, or as client_secret")
+	case formID != "" && formID != id:
+		return "", "", NewError(CodeInvalidRequest, "client_id is not the client of the Authorization header")
 	}
 	return id, secret, nil
 }
 
-// ErrClient refuses a client without saying what was wrong: it learns only that it failed.
-func ErrClient() *Error {
-	return Refuse(CodeInvalidClient, "the client's id or secret is not accepted")
+// NewInvalidClientError refuses a client without saying what was wrong: it learns only that it failed.
+func NewInvalidClientError() *Error {
+	return NewError(CodeInvalidClient, "the client's id or secret is not accepted")
 }
 
-// basic reads an Authorization header (RFC 7617) whose parts are form-encoded (RFC 6749 §2.3.1). Our ids and secrets read the same
+// parseBasicAuth reads an Authorization header (RFC 7617) whose parts are form-encoded (RFC 6749 §2.3.1). Our ids and secrets read the same
 // encoded or not, so clients that forget to encode are served.
-func basic(authorization string) (id, secret string, ok bool) {
+func parseBasicAuth(authorization string) (id, secret string, ok bool) {
 	scheme, encoded, _ := strings.Cut(authorization, " ")
 	raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(encoded))
 	user, password, found := strings.Cut(string(raw), ":")

@@ -15,18 +15,18 @@ import (
 	"domicile/fsm/directory"
 )
 
-const wrong = 90 * time.Second
+const clockSkew = 90 * time.Second
 
-// watches is a cluster of three whose clocks can be put wrong.
-type watches struct {
+// skewedCluster is a cluster of three whose clocks can be put wrong.
+type skewedCluster struct {
 	*clustertest.Cluster
 	skew [3]atomic.Int64 // that a node's clock is ahead, nanoseconds
 	logs [3]safeBuffer
 }
 
-// newWatches starts all three with clocks that are wrong by as much, which none of them can notice.
-func newWatches(t *testing.T, skew time.Duration) *watches {
-	w := new(watches)
+// newSkewedCluster starts all three with clocks that are wrong by as much, which none of them can notice.
+func newSkewedCluster(t *testing.T, skew time.Duration) *skewedCluster {
+	w := new(skewedCluster)
 	for i := range w.skew {
 		w.skew[i].Store(int64(skew))
 	}
@@ -38,32 +38,32 @@ func newWatches(t *testing.T, skew time.Duration) *watches {
 	return w
 }
 
-// others are the nodes besides one.
-func others(node int) []int { return []int{(node + 1) % 3, (node + 2) % 3} }
+// otherNodes are the nodes besides one.
+func otherNodes(node int) []int { return []int{(node + 1) % 3, (node + 2) % 3} }
 
-// shows waits until a node's metric and its status say how far the ledger's time is ahead of its clock.
-func (w *watches) shows(t *testing.T, node int, want time.Duration) {
+// awaitOffset waits until a node's metric and its status say how far the ledger's time is ahead of its clock.
+func (w *skewedCluster) awaitOffset(t *testing.T, node int, want time.Duration) {
 	t.Helper()
 	clustertest.Eventually(t, "the offset of "+w.Name(node)+" is "+want.String(), func() bool {
-		off := counter(t, w.Node(node), "domicile_cluster_clock_offset_seconds")
+		off := metricValue(t, w.Node(node), "domicile_cluster_clock_offset_seconds")
 		return math.Abs(off-want.Seconds()) < 10 && (w.Node(node).Status().ClockOffset-want).Abs() < 10*time.Second
-	}, func() any { return counter(t, w.Node(node), "domicile_cluster_clock_offset_seconds") })
+	}, func() any { return metricValue(t, w.Node(node), "domicile_cluster_clock_offset_seconds") })
 }
 
-// warns waits until a node's log says it.
-func (w *watches) warns(t *testing.T, node int) {
+// awaitWarning waits until a node's log says it.
+func (w *skewedCluster) awaitWarning(t *testing.T, node int) {
 	t.Helper()
-	clustertest.Eventually(t, "the log of "+w.Name(node)+" says so", w.warned(node), nil)
+	clustertest.Eventually(t, "the log of "+w.Name(node)+" says so", w.hasWarned(node), nil)
 }
 
-func (w *watches) warned(node int) func() bool {
+func (w *skewedCluster) hasWarned(node int) func() bool {
 	return func() bool {
 		return strings.Contains(w.logs[node].String(), "clocks of this node and of the leader differ")
 	}
 }
 
-// works shows that the region goes on as ever on all nodes, for which clock is wrong they cannot know, and returns the ledger's time.
-func (w *watches) works(t *testing.T, number int) (at directory.Time) {
+// checkServing shows that the region goes on as ever on all nodes, for which clock is wrong they cannot know, and returns the ledger's time.
+func (w *skewedCluster) checkServing(t *testing.T, number int) (at directory.Time) {
 	t.Helper()
 	for node := range w.skew {
 		if err := w.Node(node).Ready(); err != nil {
@@ -76,23 +76,23 @@ func (w *watches) works(t *testing.T, number int) (at directory.Time) {
 
 // A follower whose clock is 90 seconds off says so, and it alone.
 func TestAttack60_follower(t *testing.T) {
-	for name, skew := range map[string]time.Duration{"behind": -wrong, "ahead": wrong} {
+	for name, skew := range map[string]time.Duration{"behind": -clockSkew, "ahead": clockSkew} {
 		t.Run(name, func(t *testing.T) {
-			w := newWatches(t, 0)
+			w := newSkewedCluster(t, 0)
 			leader := w.Leader()
-			node, right := others(leader)[0], others(leader)[1]
+			node, otherFollower := otherNodes(leader)[0], otherNodes(leader)[1]
 			w.skew[node].Store(int64(skew))
-			w.shows(t, node, -skew)
-			w.warns(t, node)
-			w.works(t, 60)
-			for _, good := range []int{leader, right} {
-				w.shows(t, good, 0)
-				if w.warned(good)() {
+			w.awaitOffset(t, node, -skew)
+			w.awaitWarning(t, node)
+			w.checkServing(t, 60)
+			for _, good := range []int{leader, otherFollower} {
+				w.awaitOffset(t, good, 0)
+				if w.hasWarned(good)() {
 					t.Errorf("%s, whose clock is right, says:\n%s", w.Name(good), w.logs[good].String())
 				}
 			}
 			w.skew[node].Store(0)
-			w.shows(t, node, 0)
+			w.awaitOffset(t, node, 0)
 		})
 	}
 }
@@ -101,41 +101,41 @@ func TestAttack60_follower(t *testing.T) {
 // it right, but for what has passed in the ledger already: its time never goes back.
 func TestAttack60_leader(t *testing.T) {
 	t.Run("behind", func(t *testing.T) {
-		w := newWatches(t, -wrong)
+		w := newSkewedCluster(t, -clockSkew)
 		leader := w.Leader()
-		for _, node := range others(leader) {
+		for _, node := range otherNodes(leader) {
 			w.skew[node].Store(0)
 		}
-		for _, node := range others(leader) {
-			w.shows(t, node, -wrong)
-			w.warns(t, node)
+		for _, node := range otherNodes(leader) {
+			w.awaitOffset(t, node, -clockSkew)
+			w.awaitWarning(t, node)
 		}
-		w.works(t, 60)
-		w.succeed(t, leader)
-		w.shows(t, leader, wrong)
-		for _, node := range others(leader) {
-			w.shows(t, node, 0)
+		w.checkServing(t, 60)
+		w.replaceLeader(t, leader)
+		w.awaitOffset(t, leader, clockSkew)
+		for _, node := range otherNodes(leader) {
+			w.awaitOffset(t, node, 0)
 		}
-		w.works(t, 70)
+		w.checkServing(t, 70)
 	})
 	t.Run("ahead", func(t *testing.T) {
-		w := newWatches(t, 0)
+		w := newSkewedCluster(t, 0)
 		leader := w.Leader()
-		w.skew[leader].Store(int64(wrong))
-		for _, node := range others(leader) {
-			w.shows(t, node, wrong)
-			w.warns(t, node)
+		w.skew[leader].Store(int64(clockSkew))
+		for _, node := range otherNodes(leader) {
+			w.awaitOffset(t, node, clockSkew)
+			w.awaitWarning(t, node)
 		}
-		before := w.works(t, 60)
-		w.succeed(t, leader)
-		if after := w.works(t, 70); after <= before {
+		before := w.checkServing(t, 60)
+		w.replaceLeader(t, leader)
+		if after := w.checkServing(t, 70); after <= before {
 			t.Errorf("the ledger's time goes back from %d to %d", before, after)
 		}
 	})
 }
 
-// succeed puts another node in the leader's place.
-func (w *watches) succeed(t *testing.T, leader int) {
+// replaceLeader puts another node in the leader's place.
+func (w *skewedCluster) replaceLeader(t *testing.T, leader int) {
 	t.Helper()
 	if w.Leader() != leader {
 		t.Fatal("another node leads already")

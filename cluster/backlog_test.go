@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-func TestBacklog_due(t *testing.T) {
-	const interval, least = 2 * time.Second, 200 * time.Millisecond
+func TestBacklog_isSnapshotDue(t *testing.T) {
+	const interval, minCost = 2 * time.Second, 200 * time.Millisecond
 	tests := map[string]struct {
-		missing, cost, lately time.Duration
-		due                   bool
+		replayTime, cost, recent time.Duration
+		due                      bool
 	}{
 		"nothing was written":                        {0, 0, 0, false},
 		"busy, and a snapshot costs a fifth":         {5 * time.Second, time.Second, time.Second, true},
@@ -23,16 +23,16 @@ func TestBacklog_due(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			var b backlog
-			b.covered.Store(int64(time.Hour))
+			b.coveredTime.Store(int64(time.Hour))
 			b.cost.Store(int64(test.cost))
-			b.applying.Store(int64(time.Hour + test.missing))
-			b.seen = time.Hour + test.missing - test.lately
-			for range quietIntervals - 1 {
-				if test.lately < interval/quietShare && b.due(interval, least) {
+			b.applyTime.Store(int64(time.Hour + test.replayTime))
+			b.lastApplyTime = time.Hour + test.replayTime - test.recent
+			for range idleIntervals - 1 {
+				if test.recent < interval/idleRatio && b.isSnapshotDue(interval, minCost) {
 					t.Error("at the first pause")
 				}
 			}
-			if due := b.due(interval, least); due != test.due {
+			if due := b.isSnapshotDue(interval, minCost); due != test.due {
 				t.Errorf("%v", due)
 			}
 		})

@@ -20,9 +20,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// inFlight is how many raft entries may be under way at once. While one is, commands gather for the next: every entry costs flushes, and copies
+// maxInFlight is how many raft entries may be under way at once. While one is, commands gather for the next: every entry costs flushes, and copies
 // of trees on every node. Another begins only when what waits fills one.
-const inFlight = 4
+const maxInFlight = 4
 
 // Why a command was not put through here. All but errBusy pass when leadership has settled: the node that received the
 // request tries again, with the same request id.
@@ -35,35 +35,35 @@ var (
 
 // proposal is one encoded command in the leader's queue.
 type proposal struct {
-	command  []byte
-	deadline time.Time // nobody waits for the answer after this
-	queued   time.Time
-	span     trace.Span // nil when the trace is not sampled
-	answer   answerer
+	command   []byte
+	deadline  time.Time // nobody waits for the answer after this
+	queued    time.Time
+	span      trace.Span // nil when the trace is not sampled
+	responder responder
 }
 
-// answerer takes the answer to a proposal. It must not block.
-type answerer interface {
-	answer(result command.Result, err error)
+// responder takes the answer to a proposal. It must not block.
+type responder interface {
+	respond(result command.Result, err error)
 }
 
 // batcher turns commands into raft entries: it closes an entry at its bounds, or at once when nothing is under way, so
 // that a lone write never waits for company and many writes share flushes.
 type batcher struct {
-	raft      *raft.Raft
-	identity  seal.Identity
-	limits    Limits
-	now       func() time.Time
-	stamped   func() directory.Time // newest stamp in the state
-	refuse    func() error          // why this node takes no writes, or nil
-	transfers *raftfix.TransferWatch
-	logger    *slog.Logger
-	metrics   *metrics
+	raft          *raft.Raft
+	identity      seal.Identity
+	limits        Limits
+	now           func() time.Time
+	appliedTime   func() directory.Time // newest stamp in the state
+	checkWritable func() error          // why this node takes no writes, or nil
+	transfers     *raftfix.TransferWatch
+	logger        *slog.Logger
+	metrics       *metrics
 
-	wake     chan struct{} // of capacity 1
-	underWay atomic.Int64  // entries
-	open     atomic.Int64  // commands taken on and not answered
-	last     atomic.Int64  // newest stamp given
+	wake          chan struct{} // of capacity 1
+	inFlight      atomic.Int64  // entries
+	pending       atomic.Int64  // commands taken on and not answered
+	lastTimestamp atomic.Int64  // newest stamp given
 
 	mu     sync.Mutex
 	queue  []*proposal // guarded by mu
@@ -71,9 +71,9 @@ type batcher struct {
 	closed bool        // guarded by mu
 }
 
-// put takes a command on. Its answer comes through p.answer, unless put returns an error.
-func (b *batcher) put(p *proposal) error {
-	if err := b.refuse(); err != nil {
+// enqueue takes a command on. Its answer comes through p.answer, unless put returns an error.
+func (b *batcher) enqueue(p *proposal) error {
+	if err := b.checkWritable(); err != nil {
 		return err
 	}
 	p.queued = time.Now()
@@ -89,25 +89,25 @@ func (b *batcher) put(p *proposal) error {
 	}
 	b.queue = append(b.queue, p)
 	b.bytes += len(p.command)
-	b.open.Add(1)
+	b.pending.Add(1)
 	b.mu.Unlock()
-	b.rouse()
+	b.signal()
 	return nil
 }
 
-func (b *batcher) rouse() {
+func (b *batcher) signal() {
 	select {
 	case b.wake <- struct{}{}:
 	default:
 	}
 }
 
-// mayPropose reports whether an entry may begin beside those under way.
-func (b *batcher) mayPropose() bool {
-	switch underWay := b.underWay.Load(); {
-	case underWay == 0:
+// canPropose reports whether an entry may begin beside those under way.
+func (b *batcher) canPropose() bool {
+	switch inFlight := b.inFlight.Load(); {
+	case inFlight == 0:
 		return true
-	case underWay >= inFlight:
+	case inFlight >= maxInFlight:
 		return false
 	}
 	b.mu.Lock()
@@ -120,31 +120,31 @@ func (b *batcher) mayPropose() bool {
 func (b *batcher) run(ctx context.Context) {
 	var entries sync.WaitGroup
 	defer entries.Wait()
-	defer b.abandon()
+	defer b.close()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-b.wake:
 		}
-		for b.mayPropose() {
-			batch := b.take()
+		for b.canPropose() {
+			batch := b.nextBatch()
 			if len(batch) == 0 {
 				break
 			}
-			b.underWay.Add(1)
+			b.inFlight.Add(1)
 			future := b.raft.Apply(b.encode(batch), 0)
 			entries.Go(func() {
-				b.settle(ctx, batch, future)
-				b.underWay.Add(-1)
-				b.rouse()
+				b.deliverResults(ctx, batch, future)
+				b.inFlight.Add(-1)
+				b.signal()
 			})
 		}
 	}
 }
 
-// take removes the next entry's commands from the queue. A command larger than an entry travels alone.
-func (b *batcher) take() []*proposal {
+// nextBatch removes the next entry's commands from the queue. A command larger than an entry travels alone.
+func (b *batcher) nextBatch() []*proposal {
 	now := time.Now()
 	b.mu.Lock()
 	size, n := 0, 0
@@ -173,7 +173,7 @@ func (b *batcher) take() []*proposal {
 		live = append(live, p)
 	}
 	if n > 0 && len(live) == 0 {
-		return b.take()
+		return b.nextBatch()
 	}
 	return live
 }
@@ -185,34 +185,34 @@ func (b *batcher) encode(batch []*proposal) []byte {
 		b.metrics.queueSeconds.Observe(time.Since(p.queued).Seconds())
 	}
 	b.metrics.batchCommands.Observe(float64(len(batch)))
-	entry := command.Entry{Region: b.identity.Region, Cluster: b.identity.Cluster, At: b.stamp(), Commands: commands}
+	entry := command.Entry{Region: b.identity.Region, Cluster: b.identity.Cluster, At: b.assignTimestamp(), Commands: commands}
 	return entry.Encode()
 }
 
-// stamp gives the next entry its time: the clock, but always after every earlier entry, this leader's and its
+// assignTimestamp gives the next entry its time: the clock, but always after every earlier entry, this leader's and its
 // predecessors'. Only run calls it.
-func (b *batcher) stamp() directory.Time {
-	at := b.time()
-	b.last.Store(int64(at))
+func (b *batcher) assignTimestamp() directory.Time {
+	at := b.ledgerTime()
+	b.lastTimestamp.Store(int64(at))
 	return at
 }
 
-// time is the ledger's time as this node would stamp it now.
-func (b *batcher) time() directory.Time {
-	return max(directory.Time(b.now().UnixMicro()), directory.Time(b.last.Load())+1, b.stamped()+1)
+// ledgerTime is the ledger's time as this node would stamp it now.
+func (b *batcher) ledgerTime() directory.Time {
+	return max(directory.Time(b.now().UnixMicro()), directory.Time(b.lastTimestamp.Load())+1, b.appliedTime()+1)
 }
 
-// settle answers the commands of one entry.
-func (b *batcher) settle(ctx context.Context, batch []*proposal, future raft.ApplyFuture) {
+// deliverResults answers the commands of one entry.
+func (b *batcher) deliverResults(ctx context.Context, batch []*proposal, future raft.ApplyFuture) {
 	err := await(ctx, future)
 	b.transfers.Observe(err, b.raft.CurrentTerm())
 	if err != nil {
-		b.failed(batch, err)
+		b.failBatch(batch, err)
 		return
 	}
 	applied, ok := future.Response().(fsm.Applied)
 	if !ok || applied.Err != nil || len(applied.Results) != len(batch) {
-		b.failed(batch, errors.Join(errUnknown, applied.Err)) // the state machine has stopped, and the node with it
+		b.failBatch(batch, errors.Join(errUnknown, applied.Err)) // the state machine has stopped, and the node with it
 		return
 	}
 	for i, p := range batch {
@@ -220,8 +220,8 @@ func (b *batcher) settle(ctx context.Context, batch []*proposal, future raft.App
 	}
 }
 
-// failed answers a whole entry. If it may be applied yet, the request ids make trying again safe.
-func (b *batcher) failed(batch []*proposal, err error) {
+// failBatch answers a whole entry. If it may be applied yet, the request ids make trying again safe.
+func (b *batcher) failBatch(batch []*proposal, err error) {
 	kind := errUnknown
 	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 		kind = errNotLeader
@@ -239,16 +239,16 @@ func (b *batcher) reply(p *proposal, result command.Result, err error) {
 		p.span.SetAttributes(attribute.Int64("domicile.seq", int64(result.Seq))) //nolint:gosec // a count
 		p.span.End()
 	}
-	p.answer.answer(result, err)
-	b.open.Add(-1)
+	p.responder.respond(result, err)
+	b.pending.Add(-1)
 }
 
-// abandon answers what is still in the queue when the node stops.
-func (b *batcher) abandon() {
+// close answers what is still in the queue when the node stops.
+func (b *batcher) close() {
 	b.mu.Lock()
 	b.closed = true
 	b.mu.Unlock()
-	for batch := b.take(); len(batch) > 0; batch = b.take() {
-		b.failed(batch, raft.ErrNotLeader)
+	for batch := b.nextBatch(); len(batch) > 0; batch = b.nextBatch() {
+		b.failBatch(batch, raft.ErrNotLeader)
 	}
 }

@@ -63,8 +63,8 @@ func (c *BootstrapCheck) run(ctx context.Context) error {
 	return objection
 }
 
-// vote returns the error with which this node responds to callHello, or nil if it agrees to bootstrap.
-func (c *BootstrapCheck) vote() error {
+// helloError returns the error with which this node responds to callHello, or nil if it agrees to bootstrap.
+func (c *BootstrapCheck) helloError() error {
 	if c == nil {
 		return nil
 	}
@@ -79,8 +79,8 @@ func (c *BootstrapCheck) vote() error {
 	return nil
 }
 
-// report sets the result of Err, and logs when the region becomes blocked.
-func (c *BootstrapCheck) report(blocked error, logger *slog.Logger) {
+// setBlocked sets the result of Err, and logs when the region becomes blocked.
+func (c *BootstrapCheck) setBlocked(blocked error, logger *slog.Logger) {
 	if c == nil {
 		return
 	}

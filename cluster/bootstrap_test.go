@@ -13,14 +13,14 @@ import (
 	"domicile/cluster/clustertest"
 )
 
-// objector provides the bootstrap checks of three nodes.
-type objector struct {
+// fakeBootstrapChecks provides the bootstrap checks of three nodes.
+type fakeBootstrapChecks struct {
 	objects [3]atomic.Bool
 	calls   [3]atomic.Int64
 	checks  [3]*cluster.BootstrapCheck
 }
 
-func (o *objector) configure(node int, config *cluster.Config) {
+func (o *fakeBootstrapChecks) configure(node int, config *cluster.Config) {
 	o.checks[node] = &cluster.BootstrapCheck{Interval: time.Millisecond, Check: func(context.Context) error {
 		o.calls[node].Add(1)
 		if o.objects[node].Load() {
@@ -32,7 +32,7 @@ func (o *objector) configure(node int, config *cluster.Config) {
 }
 
 // awaitBlocked waits until every running node reports the objection, and has had further chances to bootstrap.
-func (o *objector) awaitBlocked(t *testing.T, c *clustertest.Cluster) {
+func (o *fakeBootstrapChecks) awaitBlocked(t *testing.T, c *clustertest.Cluster) {
 	t.Helper()
 	for _, i := range c.Running() {
 		rounds := o.calls[i].Load() + 2
@@ -47,7 +47,7 @@ func (o *objector) awaitBlocked(t *testing.T, c *clustertest.Cluster) {
 }
 
 func TestBootstrap_oneObjectionStopsAllFounders(t *testing.T) {
-	var o objector
+	var o fakeBootstrapChecks
 	o.objects[1].Store(true)
 	c := clustertest.New(t, 3, clustertest.Options{Configure: o.configure})
 	o.awaitBlocked(t, c)
@@ -83,8 +83,8 @@ func TestBootstrap_waitsForASlowCheck(t *testing.T) {
 }
 
 func TestBootstrap_restoredAndJoiningNodesAreExempt(t *testing.T) {
-	var o objector
-	c, backup, _ := backupOf(t, 3, clustertest.Options{Configure: o.configure})
+	var o fakeBootstrapChecks
+	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{Configure: o.configure})
 	killAll(c)
 	for i := range 3 {
 		o.objects[i].Store(true)
@@ -105,7 +105,7 @@ func TestBootstrap_restoredAndJoiningNodesAreExempt(t *testing.T) {
 	c.Start(0)
 	c.WaitReady()
 	for i := range 3 {
-		if !has(t, c.Node(i), 9) {
+		if !hasOrganization(t, c.Node(i), 9) {
 			t.Errorf("node %d does not have the restored data", i)
 		}
 	}

@@ -36,8 +36,8 @@ func (n *Node) checkpoint() agreement.Checkpoint {
 	return n.divergence.history.Latest()
 }
 
-// verify waits until this node has reached the leader's checkpoint, and returns an error if its own checksum differs there.
-func (n *Node) verify(ctx context.Context, leader agreement.Checkpoint) error {
+// verifyChecksum waits until this node has reached the leader's checkpoint, and returns an error if its own checksum differs there.
+func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) error {
 	if leader.Index == 0 {
 		return nil
 	}
@@ -47,7 +47,7 @@ func (n *Node) verify(ctx context.Context, leader agreement.Checkpoint) error {
 		ctx, cancel := context.WithTimeout(ctx, n.config.Timing.ReadWait)
 		defer cancel()
 		if err := d.history.Await(ctx, leader.Index); err != nil {
-			return unavailable(err, "this node is behind its region; try again")
+			return unavailableError(err, "this node is behind its region; try again")
 		}
 		sum, ok = d.history.At(leader.Index)
 	}
@@ -56,15 +56,15 @@ func (n *Node) verify(ctx context.Context, leader agreement.Checkpoint) error {
 		n.logger.Error(errDiffers.Error(), "entry", leader.Index)
 	}
 	if d.differsFromLeader.Load() {
-		d.suspect()
-		return unavailable(nil, "%s", errDiffers)
+		d.requestPoll()
+		return unavailableError(nil, "%s", errDiffers)
 	}
 	return nil
 }
 
 // recordingFSM records the checksum after each entry, and starts the comparisons that markers request.
 type recordingFSM struct {
-	toldFSM
+	notifyingFSM
 	node *Node
 }
 
@@ -78,7 +78,7 @@ func (f recordingFSM) ApplyBatch(logs []*raft.Log) []any {
 		return append(f.ApplyBatch(logs[:i+1]), f.ApplyBatch(logs[i+1:])...)
 	}
 	sum := f.View().Checksum()
-	results := f.toldFSM.ApplyBatch(logs)
+	results := f.notifyingFSM.ApplyBatch(logs)
 	for i, log := range logs {
 		if applied, ok := results[i].(fsm.Applied); ok {
 			if applied.Err != nil {
@@ -96,7 +96,7 @@ func (f recordingFSM) ApplyBatch(logs []*raft.Log) []any {
 
 // Restore implements raft.FSM.
 func (f recordingFSM) Restore(in io.ReadCloser) error {
-	if err := f.toldFSM.Restore(in); err != nil {
+	if err := f.notifyingFSM.Restore(in); err != nil {
 		return err
 	}
 	history := &f.node.divergence.history

@@ -22,8 +22,8 @@ func propose(t *testing.T, node *cluster.Node, c command.Command) command.Result
 	return result
 }
 
-// view returns a confirmed view.
-func view(t *testing.T, node *cluster.Node) *state.View {
+// confirmedView returns a confirmed view.
+func confirmedView(t *testing.T, node *cluster.Node) *state.View {
 	t.Helper()
 	view, err := node.View(t.Context(), state.Confirmed())
 	if err != nil {
@@ -32,10 +32,10 @@ func view(t *testing.T, node *cluster.Node) *state.View {
 	return view
 }
 
-// has reports whether a confirmed view of a node holds the organization.
-func has(t *testing.T, node *cluster.Node, number int) bool {
+// hasOrganization reports whether a confirmed view of a node holds the organization.
+func hasOrganization(t *testing.T, node *cluster.Node, number int) bool {
 	t.Helper()
-	_, ok := view(t, node).Organization(clustertest.CreateOrganization(number).Organization)
+	_, ok := confirmedView(t, node).Organization(clustertest.CreateOrganization(number).Organization)
 	return ok
 }
 
@@ -45,7 +45,7 @@ func TestCluster_writesThroughEveryNodeAreReadOnEveryNode(t *testing.T) {
 	for writer := range 3 {
 		propose(t, c.Node(writer), clustertest.CreateOrganization(writer))
 		for reader := range 3 {
-			if !has(t, c.Node(reader), writer) {
+			if !hasOrganization(t, c.Node(reader), writer) {
 				t.Errorf("node %d does not see what node %d wrote", reader, writer)
 			}
 		}
@@ -54,14 +54,14 @@ func TestCluster_writesThroughEveryNodeAreReadOnEveryNode(t *testing.T) {
 	if directory.KindOf(err) != directory.KindConflict {
 		t.Errorf("a second organization of the same name: %v, want a conflict", err)
 	}
-	c.SameDigests()
+	c.WaitSameDigests()
 }
 
 func TestCluster_singleNode(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
 	propose(t, c.Node(0), clustertest.CreateOrganization(1))
-	if !has(t, c.Node(0), 1) {
+	if !hasOrganization(t, c.Node(0), 1) {
 		t.Error("the only node does not see its own write")
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)

@@ -46,19 +46,19 @@ type comparisonRequest struct {
 }
 
 type comparison struct {
-	began  time.Time
-	result agreement.Checkpoint // zero while the digest is computed
-	took   time.Duration        // to compute the digest
-	// lacking is set while a member has no digest, for example because it was restarted.
-	lacking bool
-	equal   time.Time // when all members in service last had the same digest, in this comparison or an earlier one
+	started time.Time
+	result  agreement.Checkpoint // zero while the digest is computed
+	took    time.Duration        // to compute the digest
+	// incomplete is set while a member has no digest, for example because it was restarted.
+	incomplete bool
+	lastMatch  time.Time // when all members in service last had the same digest, in this comparison or an earlier one
 }
 
-func (c comparison) due(now time.Time) bool {
-	switch elapsed := now.Sub(c.began); {
-	case !c.equal.Before(c.began):
+func (c comparison) isDue(now time.Time) bool {
+	switch elapsed := now.Sub(c.started); {
+	case !c.lastMatch.Before(c.started):
 		return elapsed >= comparisonInterval
-	case c.lacking:
+	case c.incomplete:
 		return elapsed >= comparisonCheck/2+5*c.took // A slower member may still be computing it.
 	default:
 		return elapsed >= comparisonRetry
@@ -92,8 +92,8 @@ func (c *comparisons) request(marker *raft.Log, view *state.View) {
 // scheduleComparisons appends a marker whenever this node leads and a comparison is due.
 func (n *Node) scheduleComparisons(ctx context.Context) {
 	for pause.For(ctx, comparisonCheck) == nil {
-		if term, _ := n.leadership.term(); term == 0 || !n.hasChecksum() || n.divergence.disputed() ||
-			!n.comparisons.status().due(time.Now()) {
+		if term, _ := n.leadership.establishedTerm(); term == 0 || !n.hasChecksum() || n.divergence.isDisputed() ||
+			!n.comparisons.status().isDue(time.Now()) {
 			continue
 		}
 		ready := !slices.ContainsFunc(n.participants(ctx), func(m directory.Member) bool {
@@ -112,31 +112,31 @@ func (n *Node) participants(ctx context.Context) []directory.Member {
 
 // runComparisons computes a digest for each request, and polls the other members until all have the same one.
 func (n *Node) runComparisons(ctx context.Context) {
-	var again <-chan time.Time
-	for !n.divergence.excluded() {
+	var retry <-chan time.Time
+	for !n.divergence.isExcluded() {
 		select {
 		case <-ctx.Done():
 			return
-		case <-again:
+		case <-retry:
 		case request := <-n.comparisons.requests:
-			n.comparisons.update(func(c *comparison) { *c = comparison{began: time.Now(), equal: c.equal} })
-			sum, err := slowDigest(request.view, n.stopped)
+			n.comparisons.update(func(c *comparison) { *c = comparison{started: time.Now(), lastMatch: c.lastMatch} })
+			sum, err := throttledDigest(request.view, n.stopped)
 			if err != nil {
 				return
 			}
 			n.comparisons.update(func(c *comparison) {
-				c.result, c.took = agreement.Checkpoint{Index: request.index, Sum: sum}, time.Since(c.began)
+				c.result, c.took = agreement.Checkpoint{Index: request.index, Sum: sum}, time.Since(c.started)
 			})
 		}
-		n.judge(ctx, subjectState)
-		again = time.After(digestInterval)
+		n.checkDivergence(ctx, subjectState)
+		retry = time.After(digestInterval)
 		poll := n.pollParticipants(ctx)
-		lacking := len(poll.Votes) == 0 || len(poll.Silent()) > 0
-		n.comparisons.update(func(c *comparison) { c.lacking = lacking })
-		if !lacking && len(poll.Differing()) == 0 && n.divergence.state() == directory.DivergenceNone {
-			n.comparisons.update(func(c *comparison) { c.equal = time.Now() })
-			n.logger.Info("all nodes in service hold the same data", "entry", n.latest(subjectState).Index)
-			again = nil
+		incomplete := len(poll.Votes) == 0 || len(poll.SilentVoters()) > 0
+		n.comparisons.update(func(c *comparison) { c.incomplete = incomplete })
+		if !incomplete && len(poll.DifferingVoters()) == 0 && n.divergence.state() == directory.DivergenceNone {
+			n.comparisons.update(func(c *comparison) { c.lastMatch = time.Now() })
+			n.logger.Info("all nodes in service hold the same data", "entry", n.latestCheckpoint(subjectState).Index)
+			retry = nil
 		}
 	}
 }
@@ -144,16 +144,16 @@ func (n *Node) runComparisons(ctx context.Context) {
 // pollParticipants asks every member that is not excluded for its digest.
 func (n *Node) pollParticipants(ctx context.Context) agreement.Poll {
 	participants := n.participants(ctx)
-	servers := slices.DeleteFunc(n.members.present(), func(s raft.Server) bool {
+	servers := slices.DeleteFunc(n.members.activeServers(), func(s raft.Server) bool {
 		return !slices.ContainsFunc(participants, func(m directory.Member) bool { return m.ID == string(s.ID) })
 	})
-	return n.pollMembers(ctx, subjectState, n.latest(subjectState), servers, nil)
+	return n.pollMembers(ctx, subjectState, n.latestCheckpoint(subjectState), servers, nil)
 }
 
-// slowDigest hashes a view with pauses, so that requests do not notice. It fails only if the node stops.
-func slowDigest(view *state.View, stopped <-chan struct{}) (agreement.Sum, error) {
+// throttledDigest hashes a view with pauses, so that requests do not notice. It fails only if the node stops.
+func throttledDigest(view *state.View, stopped <-chan struct{}) (agreement.Sum, error) {
 	hash := sha256.New()
-	err := view.WithQuiet(0).Snapshot(stoppableWriter{&restingWriter{writer: hash, stopped: stopped, began: time.Now()}, stopped})
+	err := view.WithQuiet(0).Snapshot(stoppableWriter{&throttledWriter{writer: hash, stopped: stopped, workStart: time.Now()}, stopped})
 	return agreement.Sum(hash.Sum(nil)), err
 }
 

@@ -6,9 +6,9 @@ import (
 )
 
 func TestComparison_isDueDailyAndSoonAfterAnIncompleteOne(t *testing.T) {
-	began := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
-	complete := comparison{began: began, equal: began.Add(time.Second)}
-	incomplete := comparison{began: began, equal: began.Add(-24 * time.Hour)}
+	started := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	complete := comparison{started: started, lastMatch: started.Add(time.Second)}
+	incomplete := comparison{started: started, lastMatch: started.Add(-24 * time.Hour)}
 	tests := map[string]struct {
 		latest  comparison
 		elapsed time.Duration
@@ -17,13 +17,13 @@ func TestComparison_isDueDailyAndSoonAfterAnIncompleteOne(t *testing.T) {
 		"none since the start":    {comparison{}, 0, true},
 		"complete, hours ago":     {complete, 23 * time.Hour, false},
 		"complete, a day ago":     {complete, 24 * time.Hour, true},
-		"a member has no digest":  {comparison{began: began, lacking: true, took: time.Second}, 10 * time.Second, true},
-		"a member may be slower":  {comparison{began: began, lacking: true, took: time.Minute}, 2 * time.Minute, false},
+		"a member has no digest":  {comparison{started: started, incomplete: true, took: time.Second}, 10 * time.Second, true},
+		"a member may be slower":  {comparison{started: started, incomplete: true, took: time.Minute}, 2 * time.Minute, false},
 		"still running":           {incomplete, time.Minute, false},
 		"incomplete, minutes ago": {incomplete, 10 * time.Minute, true},
 	}
 	for name, test := range tests {
-		if got := test.latest.due(began.Add(test.elapsed)); got != test.due {
+		if got := test.latest.isDue(started.Add(test.elapsed)); got != test.due {
 			t.Errorf("%s: due = %v", name, got)
 		}
 	}

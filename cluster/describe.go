@@ -19,17 +19,17 @@ func (n *Node) Describe(ctx context.Context, member directory.Member, from int) 
 	if err != nil {
 		return nil, err
 	}
-	answer, err := openAnswer(body)
+	resp, err := decodeResponse(body)
 	if err != nil {
 		return nil, err
 	}
-	text := answer.Blob()
-	return text, answer.Done()
+	report := resp.Blob()
+	return report, resp.Done()
 }
 
-func (s *session) describe(_ context.Context, r *wire.Reader, w *wire.Writer) error {
-	text, err := s.node.describe(int(min(r.Uint(), 1<<30)))
-	w.Blob(text)
+func (s *session) handleDescribe(_ context.Context, r *wire.Reader, w *wire.Writer) error {
+	report, err := s.node.describe(int(min(r.Uint(), 1<<30)))
+	w.Blob(report)
 	return errors.Join(err, r.Done())
 }
 
@@ -46,4 +46,4 @@ func (n *Node) Sign(text []byte) ([]byte, error) {
 }
 
 // Resealed reports whether this node's log and snapshots need no key but the active one.
-func (n *Node) Resealed() bool { return n.storage.Resealed() }
+func (n *Node) Resealed() bool { return n.storage.IsResealed() }

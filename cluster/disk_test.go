@@ -16,8 +16,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// onFaultyDisks starts three nodes whose disks fill up, hang and fail when they are told to.
-func onFaultyDisks(t *testing.T) (c *clustertest.Cluster, disk func(node int) *cluster.FaultyDisk) {
+// newFaultyDiskCluster starts three nodes whose disks fill up, hang and fail when they are told to.
+func newFaultyDiskCluster(t *testing.T) (c *clustertest.Cluster, disk func(node int) *cluster.FaultyDisk) {
 	t.Helper()
 	disks := map[string]*cluster.FaultyDisk{}
 	c = clustertest.New(t, 3, clustertest.Options{
@@ -28,7 +28,7 @@ func onFaultyDisks(t *testing.T) (c *clustertest.Cluster, disk func(node int) *c
 			}
 		},
 		Start: func(ctx context.Context, config cluster.Config) (*cluster.Node, error) {
-			return cluster.StartOn(ctx, config, disks[config.DataDir])
+			return cluster.StartWithDisk(ctx, config, disks[config.DataDir])
 		},
 	})
 	c.WaitReady()
@@ -43,7 +43,7 @@ func wantExit(t *testing.T, c *clustertest.Cluster, node int) {
 		if code != cluster.ExitStalled {
 			t.Errorf("the node exits with %d, want %d", code, cluster.ExitStalled)
 		}
-	case <-time.After(clustertest.Patience):
+	case <-time.After(clustertest.Timeout):
 		t.Error("the node did not exit")
 	}
 }
@@ -51,53 +51,53 @@ func wantExit(t *testing.T, c *clustertest.Cluster, node int) {
 // raft's leader stays leader for ever when its disk hangs: heartbeats do not touch the disk. The watchdog must cut it off,
 // so that the others go on, and end the process.
 func TestDisk_hungLeaderIsCutOffAndExits(t *testing.T) {
-	c, disks := onFaultyDisks(t)
+	c, disks := newFaultyDiskCluster(t)
 	leader := c.Leader()
 	others := c.Followers()
 	release := disks(leader).Hang()
 	t.Cleanup(release)
 
-	began := time.Now()
+	start := time.Now()
 	_, err := c.Node(others[0]).Propose(t.Context(), clustertest.CreateOrganization(1))
 	if err != nil {
 		t.Errorf("write while the leader's disk hangs: %v", err)
 	}
-	t.Logf("written %s after the disk began to hang", time.Since(began))
+	t.Logf("written %s after the disk began to hang", time.Since(start))
 	wantExit(t, c, leader)
 	release()
 	c.Kill(leader)
 	c.Start(leader)
 	c.WaitReady()
-	if !has(t, c.Node(leader), 1) {
+	if !hasOrganization(t, c.Node(leader), 1) {
 		t.Error("the restarted node does not hold the write")
 	}
-	c.SameDigests()
+	c.WaitSameDigests()
 }
 
 // A leader's disk says that entries were not written, and they were. If the node went on, raft would store others over their
 // beginning, the rest would speak for its log at the next election, and a node that lacks the newest writes could win it.
 func TestDisk_failedSyncLosesNothing(t *testing.T) {
-	c, disks := onFaultyDisks(t)
-	struck := c.Leader()
-	disks(struck).FailOnce(syscall.EIO)
+	c, disks := newFaultyDiskCluster(t)
+	faulty := c.Leader()
+	disks(faulty).FailOnce(syscall.EIO)
 	writing, stop := context.WithCancel(t.Context())
 	defer stop()
 	var writers sync.WaitGroup
 	for i := range 40 {
 		writers.Go(func() {
-			if _, err := c.Node(struck).Propose(writing, clustertest.CreateOrganization(i)); err == nil && !has(t, c.Node((struck+1)%3), i) {
+			if _, err := c.Node(faulty).Propose(writing, clustertest.CreateOrganization(i)); err == nil && !hasOrganization(t, c.Node((faulty+1)%3), i) {
 				t.Errorf("write %d was acknowledged and is not there", i)
 			}
 		})
 	}
-	wantExit(t, c, struck)
+	wantExit(t, c, faulty)
 	stop()
 	writers.Wait()
-	c.Kill(struck)
+	c.Kill(faulty)
 
 	// The next leader is left alone with an entry of its own, and does not know what the other two then acknowledge.
 	behind := c.Leader()
-	ahead := 3 - struck - behind
+	ahead := 3 - faulty - behind
 	c.Kill(ahead)
 	alone, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
@@ -105,41 +105,41 @@ func TestDisk_failedSyncLosesNothing(t *testing.T) {
 		t.Error("a leader without a majority acknowledged a write")
 	}
 	c.Kill(behind)
-	c.Start(struck)
+	c.Start(faulty)
 	c.Start(ahead)
 	propose(t, c.Node(ahead), clustertest.CreateOrganization(101))
 	c.Kill(ahead)
-	c.Kill(struck)
-	c.Start(struck)
+	c.Kill(faulty)
+	c.Start(faulty)
 	c.Start(behind)
-	for _, node := range []int{struck, behind} {
-		if !has(t, c.Node(node), 101) {
+	for _, node := range []int{faulty, behind} {
+		if !hasOrganization(t, c.Node(node), 101) {
 			t.Errorf("node %d lacks an acknowledged write", node)
 		}
 	}
 	c.Start(ahead)
 	c.WaitReady()
-	c.SameDigests()
+	c.WaitSameDigests()
 }
 
 // A follower whose disk fails ends, and the others do not notice.
-func TestDisk_failedSyncOfAFollower(t *testing.T) {
-	c, disks := onFaultyDisks(t)
-	struck := c.Followers()[0]
-	disks(struck).FailOnce(syscall.EIO)
+func TestDisk_followerExitsAfterFailedSync(t *testing.T) {
+	c, disks := newFaultyDiskCluster(t)
+	faulty := c.Followers()[0]
+	disks(faulty).FailOnce(syscall.EIO)
 	for i := range 10 {
 		propose(t, c.Node(c.Leader()), clustertest.CreateOrganization(i))
 	}
-	wantExit(t, c, struck)
-	c.Kill(struck)
-	c.Start(struck)
+	wantExit(t, c, faulty)
+	c.Kill(faulty)
+	c.Start(faulty)
 	c.WaitReady()
-	c.SameDigests()
+	c.WaitSameDigests()
 }
 
 // A follower's disk must not hold up the others.
 func TestDisk_hungFollowerDoesNotStopWrites(t *testing.T) {
-	c, disks := onFaultyDisks(t)
+	c, disks := newFaultyDiskCluster(t)
 	follower := c.Followers()[0]
 	release := disks(follower).Hang()
 	defer release()
@@ -147,35 +147,35 @@ func TestDisk_hungFollowerDoesNotStopWrites(t *testing.T) {
 		propose(t, c.Node(c.Leader()), clustertest.CreateOrganization(i))
 	}
 	release()
-	c.SameDigests()
+	c.WaitSameDigests()
 }
 
 // setFull fills a node's disk or makes room on it, and waits until the node has noticed.
 func setFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, full bool) {
 	t.Helper()
 	disk.Full.Store(full)
-	clustertest.Eventually(t, "the node has measured its disk", func() bool { return errors.Is(node.DiskWarning(), storage.ErrLow) == full }, nil)
+	clustertest.Eventually(t, "the node has measured its disk", func() bool { return errors.Is(node.DiskWarning(), storage.ErrLowSpace) == full }, nil)
 }
 
 // Only one node has room at a time. It must lead, however often the others have handed over before.
-func TestDisk_theNodeWithRoomLeads(t *testing.T) {
-	c, disks := onFaultyDisks(t)
+func TestDisk_nodeWithFreeSpaceBecomesLeader(t *testing.T) {
+	c, disks := newFaultyDiskCluster(t)
 	for round := range 5 {
-		roomy := c.Followers()[round%2]
-		setFull(t, c.Node(roomy), disks(roomy), false)
-		for _, node := range []int{(roomy + 1) % 3, (roomy + 2) % 3} {
+		withSpace := c.Followers()[round%2]
+		setFull(t, c.Node(withSpace), disks(withSpace), false)
+		for _, node := range []int{(withSpace + 1) % 3, (withSpace + 2) % 3} {
 			setFull(t, c.Node(node), disks(node), true)
 		}
-		propose(t, c.Node(roomy), clustertest.CreateOrganization(round))
-		if leader := c.Leader(); leader != roomy {
-			t.Fatalf("round %d: node %d leads, and only node %d has room", round, leader, roomy)
+		propose(t, c.Node(withSpace), clustertest.CreateOrganization(round))
+		if leader := c.Leader(); leader != withSpace {
+			t.Fatalf("round %d: node %d leads, and only node %d has room", round, leader, withSpace)
 		}
 	}
 }
 
 // Where no node has room, a leader that refuses writes is better than one that changes all the time.
-func TestDisk_withoutRoomTheLeaderStays(t *testing.T) {
-	c, disks := onFaultyDisks(t)
+func TestDisk_leaderStaysIfAllDisksAreFull(t *testing.T) {
+	c, disks := newFaultyDiskCluster(t)
 	leader, followers := c.Leader(), c.Followers()
 	for _, node := range append(followers, leader) {
 		setFull(t, c.Node(node), disks(node), true)
@@ -191,7 +191,7 @@ func TestDisk_withoutRoomTheLeaderStays(t *testing.T) {
 }
 
 // The ledger of a node that has stopped for good is not proposed to for ever: the caller hears of it in time.
-func TestPropose_withoutQuorumEndsInTime(t *testing.T) {
+func TestPropose_timesOutWithoutQuorum(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.Timing.WriteWait = 500 * time.Millisecond
 	}})
@@ -199,19 +199,19 @@ func TestPropose_withoutQuorumEndsInTime(t *testing.T) {
 	for _, follower := range c.Followers() {
 		c.Kill(follower)
 	}
-	began := time.Now()
+	start := time.Now()
 	_, err := c.Node(c.Running()[0]).Propose(t.Context(), clustertest.CreateOrganization(1))
 	if directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("write without a majority: %v, want unavailable", err)
 	}
-	if took := time.Since(began); took > 5*time.Second {
+	if took := time.Since(start); took > 5*time.Second {
 		t.Errorf("the caller was told after %s", took)
 	}
 }
 
 // Followers write an entry to their disks beside the leader, which answers only when it is on its own, too.
-func TestDisk_followersDoNotWaitForTheLeaders(t *testing.T) {
-	c, disks := onFaultyDisks(t)
+func TestDisk_followersWriteInParallelWithLeader(t *testing.T) {
+	c, disks := newFaultyDiskCluster(t)
 	c.WaitIdle()
 	leader := c.Leader()
 	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
@@ -219,19 +219,19 @@ func TestDisk_followersDoNotWaitForTheLeaders(t *testing.T) {
 	t.Cleanup(release)
 	before := c.Node(leader).Status()
 
-	answered := make(chan error, 1)
+	done := make(chan error, 1)
 	go func() {
 		_, err := c.Node(leader).Propose(t.Context(), clustertest.CreateOrganization(2))
-		answered <- err
+		done <- err
 	}()
 	clustertest.Eventually(t, "a follower has the entry", func() bool {
 		return slices.ContainsFunc(c.Followers(), func(follower int) bool { return c.Node(follower).Status().Last > before.Last })
 	}, nil)
-	if seq := c.Node(leader).Status().Seq; seq != before.Seq || len(answered) > 0 {
+	if seq := c.Node(leader).Status().Seq; seq != before.Seq || len(done) > 0 {
 		t.Errorf("the leader is at %d before its disk has the entry, and was at %d", seq, before.Seq)
 	}
 	release()
-	if err := <-answered; err != nil {
+	if err := <-done; err != nil {
 		t.Error(err)
 	}
 }

@@ -34,8 +34,8 @@ var (
 // divergence is what a node knows about differences between its data and that of the others. Each node judges only itself, by
 // polling the voters. DESIGN.md has the rules.
 type divergence struct {
-	history  agreement.History
-	suspects chan struct{} // of capacity 1; requests a poll about the running checksum
+	history      agreement.History
+	pollRequests chan struct{} // of capacity 1; requests a poll about the running checksum
 
 	differsFromLeader atomic.Bool // at the last confirmation; reads are refused
 	// These are the indexes at which a poll found no majority, or 0.
@@ -44,19 +44,19 @@ type divergence struct {
 	exclusion    atomic.Pointer[storage.Exclusion]
 }
 
-func (d *divergence) suspect() {
+func (d *divergence) requestPoll() {
 	select {
-	case d.suspects <- struct{}{}:
+	case d.pollRequests <- struct{}{}:
 	default:
 	}
 }
 
-func (d *divergence) excluded() bool { return d.exclusion.Load() != nil }
+func (d *divergence) isExcluded() bool { return d.exclusion.Load() != nil }
 
-func (d *divergence) disputed() bool { return d.disputedAt.Load() != 0 }
+func (d *divergence) isDisputed() bool { return d.disputedAt.Load() != 0 }
 
-// splitAt returns the index at which a subject has no majority.
-func (d *divergence) splitAt(s subject) *atomic.Uint64 {
+// splitIndex returns the index at which a subject has no majority.
+func (d *divergence) splitIndex(s subject) *atomic.Uint64 {
 	if s == subjectEntries {
 		return &d.disputedAt
 	}
@@ -66,9 +66,9 @@ func (d *divergence) splitAt(s subject) *atomic.Uint64 {
 // state returns the most serious condition.
 func (d *divergence) state() directory.Divergence {
 	switch {
-	case d.excluded():
+	case d.isExcluded():
 		return directory.DivergenceExcluded
-	case d.disputed():
+	case d.isDisputed():
 		return directory.DivergenceDisputed
 	case d.mismatchedAt.Load() != 0:
 		return directory.DivergenceMismatched
@@ -88,7 +88,7 @@ func (n *Node) loadDivergence() error {
 	}
 	if index, _ := n.storage.Stable.GetUint64(disputedKey); index != 0 { // The key may not exist.
 		d.disputedAt.Store(index)
-		d.suspect()
+		d.requestPoll()
 	}
 	exclusion, err := storage.ReadExclusion(n.config.DataDir, n.incarnation)
 	d.exclusion.Store(exclusion)
@@ -98,23 +98,23 @@ func (n *Node) loadDivergence() error {
 // watchChecksums polls the voters whenever two running checksums were seen to differ, and then until there is a majority.
 func (n *Node) watchChecksums(ctx context.Context) {
 	d := &n.divergence
-	for !d.excluded() {
+	for !d.isExcluded() {
 		select {
-		case <-d.suspects:
+		case <-d.pollRequests:
 		case <-ctx.Done():
 			return
 		}
-		n.judge(ctx, subjectEntries)
-		if d.disputed() {
-			d.suspect()
+		n.checkDivergence(ctx, subjectEntries)
+		if d.isDisputed() {
+			d.requestPoll()
 		}
 		_ = pause.For(ctx, disputeInterval)
 	}
 }
 
-// judge polls the voters about this node's latest checkpoint, and acts on the verdict.
-func (n *Node) judge(ctx context.Context, s subject) {
-	own, ok := n.arguable(s)
+// checkDivergence polls the voters about this node's latest checkpoint, and acts on the verdict.
+func (n *Node) checkDivergence(ctx context.Context, s subject) {
+	own, ok := n.pollCheckpoint(s)
 	if !ok {
 		return
 	}
@@ -123,15 +123,15 @@ func (n *Node) judge(ctx context.Context, s subject) {
 		return // Responses are missing because this node stops.
 	}
 	var differing []string
-	for _, id := range poll.Differing() {
+	for _, id := range poll.DifferingVoters() {
 		differing = append(differing, peer.NodeName(raft.ServerID(id)))
 	}
 	switch poll.Verdict() {
 	case agreement.Outvoted:
 		n.exclude(ctx, fmt.Sprintf("%s agree on a different %s at entry %d", strings.Join(differing, ", "), subjectNames[s], own.Index))
 	case agreement.Split:
-		if s == subjectEntries && !n.divergence.disputed() {
-			own.Index = n.findFork(ctx, own.Index, poll.Differing())
+		if s == subjectEntries && !n.divergence.isDisputed() {
+			own.Index = n.findFork(ctx, own.Index, poll.DifferingVoters())
 		}
 		if n.setSplit(s, own.Index) {
 			n.logger.Error("nodes hold different data, and no version has a majority; start the voters that are down, or run domicile member keep",
@@ -159,20 +159,20 @@ func (n *Node) findFork(ctx context.Context, last uint64, differing []string) ui
 	return uint64(sort.Search(int(last), func(i int) bool {
 		sum, ok := n.divergence.history.At(uint64(i))
 		own := agreement.Checkpoint{Index: uint64(i), Sum: sum}
-		return ok && len(n.pollMembers(ctx, subjectEntries, own, rivals, nil).Differing()) == len(differing)
+		return ok && len(n.pollMembers(ctx, subjectEntries, own, rivals, nil).DifferingVoters()) == len(differing)
 	}))
 }
 
-// arguable returns the checkpoint for a poll. A restarted node has none until it has applied the disputed entry again, because
+// pollCheckpoint returns the checkpoint for a poll. A restarted node has none until it has applied the disputed entry again, because
 // the nodes still agree on earlier ones.
-func (n *Node) arguable(s subject) (own agreement.Checkpoint, ok bool) {
-	own = n.latest(s)
-	return own, own.Index != 0 && own.Index >= n.divergence.splitAt(s).Load()
+func (n *Node) pollCheckpoint(s subject) (own agreement.Checkpoint, ok bool) {
+	own = n.latestCheckpoint(s)
+	return own, own.Index != 0 && own.Index >= n.divergence.splitIndex(s).Load()
 }
 
 // setSplit begins a split at an index, or ends it with 0. It reports whether that is a change.
 func (n *Node) setSplit(s subject, index uint64) bool {
-	at := n.divergence.splitAt(s)
+	at := n.divergence.splitIndex(s)
 	if before := at.Load(); (before == 0) == (index == 0) || !at.CompareAndSwap(before, index) {
 		return false
 	}
@@ -191,20 +191,20 @@ func (n *Node) exclude(ctx context.Context, reason string) {
 		return
 	}
 	leader := n.leadership.current.Load()
-	n.standAside()
+	n.stopAfterExclusion()
 	if err := exclusion.Write(n.config.DataDir); err != nil {
 		n.logger.Error("store the exclusion; do not restart this node with its data", "error", err)
 	}
-	if leader.known() && !leader.self {
+	if leader.isKnown() && !leader.self {
 		// Otherwise revocations would wait until this node must have noticed that it is cut off.
-		ctx, cancel := context.WithTimeout(ctx, askPatience)
+		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
-		_ = n.ask(ctx, leader, callSignOff, nil)
+		_ = n.callLeader(ctx, leader, callSignOff, nil)
 	}
 }
 
-// standAside stops raft on an excluded node, so that it neither leads nor votes, and its log stays as it is.
-func (n *Node) standAside() {
+// stopAfterExclusion stops raft on an excluded node, so that it neither leads nor votes, and its log stays as it is.
+func (n *Node) stopAfterExclusion() {
 	n.logger.Error(n.exclusionError().Error())
 	n.stopRaft()
 }

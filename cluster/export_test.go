@@ -68,35 +68,37 @@ func (d *FaultyDisk) space(string) (free, total uint64, err error) {
 	return 1 << 39, 1 << 40, nil
 }
 
-// StartOn is Start on a disk that can fill up, hang or fail.
-func StartOn(ctx context.Context, config Config, disk *FaultyDisk) (*Node, error) {
+// StartWithDisk is Start on a disk that can fill up, hang or fail.
+func StartWithDisk(ctx context.Context, config Config, disk *FaultyDisk) (*Node, error) {
 	settings := storage.DefaultSettings()
-	settings.Faults, settings.DiskSpace, settings.Survey = disk, disk.space, 20*time.Millisecond
+	settings.Faults, settings.DiskSpace, settings.SpaceCheckInterval = disk, disk.space, 20*time.Millisecond
 	return start(ctx, config, settings)
 }
 
-// LeadBehind asks this node, as the leader, for a read index over a state that has applied nothing of what is committed,
+// ReadIndexFromEmptyState asks this node, as the leader, for a read index over a state that has applied nothing of what is committed,
 // while commands are under way for as long as underWay says. It gives up with ctx.
-func (n *Node) LeadBehind(ctx context.Context, underWay func() bool) error {
-	behind := &reads{
+func (n *Node) ReadIndexFromEmptyState(ctx context.Context, hasPending func() bool) error {
+	confirmer := &readConfirmer{
 		onRead: func() {},
 		raft:   n.raft, fsm: fsm.New(state.Identity{}, func(error) {}), self: n.self, leadership: n.leadership,
-		underWay: underWay, ledgerTime: n.ledgerTime, checkpoint: n.checkpoint, stopped: n.stopped,
+		hasPending: hasPending, ledgerTime: n.ledgerTime, checkpoint: n.checkpoint, stopped: n.stopped,
 	}
-	_, err := behind.lead(ctx)
+	_, err := confirmer.localReadIndex(ctx)
 	return err
 }
 
-// Supported is supported.
-func (n *Node) Supported(ctx context.Context) (level uint64, laggard string) { return n.supported(ctx) }
+// SupportedLevel is supported.
+func (n *Node) SupportedLevel(ctx context.Context) (level uint64, laggard string) {
+	return n.supportedLevel(ctx)
+}
 
 // AwaitLevel is awaitLevel.
 func (n *Node) AwaitLevel(ctx context.Context, level uint64) error { return n.awaitLevel(ctx, level) }
 
-// HandOverBlindly makes a voter the leader without asking whether it answers.
-func (n *Node) HandOverBlindly(to string) error {
+// HandOverUnchecked makes a voter the leader without asking whether it answers.
+func (n *Node) HandOverUnchecked(to string) error {
 	for _, server := range n.members.servers() {
-		if named(to)(server) {
+		if matchNameOrID(to)(server) {
 			return n.raft.LeadershipTransferToServer(server.ID, server.Address).Error()
 		}
 	}
@@ -122,8 +124,8 @@ func (n *Node) FSM() *fsm.FSM                 { return n.fsm }
 
 func (n *Node) Checkpoint() agreement.Checkpoint { return n.checkpoint() }
 
-// Alarmed reports whether the node believes that any data differs.
-func (n *Node) Alarmed() bool {
+// DetectsDivergence reports whether the node believes that any data differs.
+func (n *Node) DetectsDivergence() bool {
 	return n.divergence.state() != "" || n.divergence.differsFromLeader.Load()
 }
 
@@ -134,12 +136,12 @@ func (n *Node) Compare() error { return appendMarker(n.raft, n.comparisons.relea
 func (n *Node) Fence() { n.link.Fence() }
 
 // Campaign starts an election, as the crash watch does.
-func (n *Node) Campaign() { n.watch.stand() }
+func (n *Node) Campaign() { n.watch.campaign() }
 
 // ReceiveForwarded handles a write from a node that takes this one for the leader.
 func (n *Node) ReceiveForwarded(c command.Command) error {
-	r := &request{command: c, lifetime: requestLifetime, stamped: true}
+	r := &request{command: c, lifetime: requestLifetime, setsDeadline: true}
 	r.command.RequestID = command.RequestID(seal.NewRequestID())
-	n.stamp(r)
-	return n.admit(&proposal{command: r.encoded, deadline: time.Now().Add(time.Second), answer: make(localAnswer, 1)}, true)
+	n.encodeRequest(r)
+	return n.enqueue(&proposal{command: r.encoded, deadline: time.Now().Add(time.Second), responder: make(localResponder, 1)}, true)
 }

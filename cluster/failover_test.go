@@ -14,9 +14,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// load writes organizations through all running nodes until stopped, each exactly once, and remembers which were
+// writeLoad writes organizations through all running nodes until stopped, each exactly once, and remembers which were
 // acknowledged and which failed.
-type load struct {
+type writeLoad struct {
 	cluster *clustertest.Cluster
 	next    atomic.Int64
 	stop    chan struct{}
@@ -29,16 +29,16 @@ type load struct {
 	gap    time.Duration // longest between two acknowledgements
 }
 
-func startLoad(t *testing.T, c *clustertest.Cluster, writers int) *load {
+func startLoad(t *testing.T, c *clustertest.Cluster, writers int) *writeLoad {
 	t.Helper()
-	l := &load{cluster: c, stop: make(chan struct{}), failed: map[int]error{}, last: time.Now()}
+	l := &writeLoad{cluster: c, stop: make(chan struct{}), failed: map[int]error{}, last: time.Now()}
 	for writer := range writers {
 		l.done.Go(func() { l.write(t.Context(), writer) })
 	}
 	return l
 }
 
-func (l *load) write(ctx context.Context, writer int) {
+func (l *writeLoad) write(ctx context.Context, writer int) {
 	for turn := writer; ; turn++ {
 		select {
 		case <-l.stop:
@@ -66,7 +66,7 @@ func (l *load) write(ctx context.Context, writer int) {
 
 // finish stops the writers and checks on every node that each acknowledged write is there, exactly once, and that nothing
 // was applied twice: a second application of the same command would have been refused as a conflict.
-func (l *load) finish(t *testing.T, mayFail bool) {
+func (l *writeLoad) finish(t *testing.T, mayFail bool) {
 	t.Helper()
 	close(l.stop)
 	l.done.Wait()
@@ -93,11 +93,11 @@ func (l *load) finish(t *testing.T, mayFail bool) {
 		}
 	}
 	t.Logf("%d writes acknowledged, %d failed, longest gap %s", len(l.acked), len(l.failed), l.gap)
-	l.cluster.SameDigests()
+	l.cluster.WaitSameDigests()
 }
 
 // wait lets n more writes be acknowledged.
-func (l *load) wait(t *testing.T, n int) {
+func (l *writeLoad) wait(t *testing.T, n int) {
 	t.Helper()
 	l.mu.Lock()
 	want := len(l.acked) + n
@@ -126,29 +126,29 @@ func TestFailover_killedLeaderUnderLoad(t *testing.T) {
 	l.finish(t, true)
 }
 
-func TestFailover_crashWatchBeatsTheTimers(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{Configure: slowTimers})
+func TestFailover_crashWatchIsFasterThanElectionTimeout(t *testing.T) {
+	c := clustertest.New(t, 3, clustertest.Options{Configure: useLongTimeouts})
 	c.WaitReady()
 	leader := c.Leader()
 	survivor := c.Followers()[0]
-	began := time.Now()
+	start := time.Now()
 	c.Kill(leader)
 	propose(t, c.Node(survivor), clustertest.CreateOrganization(1))
-	took := time.Since(began)
+	took := time.Since(start)
 	t.Logf("first write %s after the kill", took)
 	if took > 1500*time.Millisecond {
 		t.Errorf("the first write took %s; without the watch an election starts after 2 s", took)
 	}
 }
 
-func slowTimers(_ int, config *cluster.Config) {
+func useLongTimeouts(_ int, config *cluster.Config) {
 	config.Timing.Heartbeat = 2 * time.Second
 	config.Timing.Election = 2 * time.Second
 	config.Timing.Lease = time.Second
 }
 
 func TestFailover_gracefulHandoverFailsNoWrite(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{Configure: slowTimers})
+	c := clustertest.New(t, 3, clustertest.Options{Configure: useLongTimeouts})
 	c.WaitReady()
 	l := startLoad(t, c, 8)
 	for range 3 {
@@ -160,7 +160,7 @@ func TestFailover_gracefulHandoverFailsNoWrite(t *testing.T) {
 	l.wait(t, 100)
 	l.finish(t, false)
 	for i := range 3 {
-		if n := counter(t, c.Node(i), "domicile_cluster_crash_takeovers_total"); n != 0 {
+		if n := metricValue(t, c.Node(i), "domicile_cluster_crash_takeovers_total"); n != 0 {
 			t.Errorf("node %d took an orderly handover for a crash %v times", i, n)
 		}
 	}
@@ -178,11 +178,11 @@ func TestFailover_rollingRestart(t *testing.T) {
 		c.WaitReady()
 	}
 	for i := range 3 {
-		if !has(t, c.Node(i), 1) || !has(t, c.Node(i), 12) {
+		if !hasOrganization(t, c.Node(i), 1) || !hasOrganization(t, c.Node(i), 12) {
 			t.Errorf("node %d lost a write over the restarts", i)
 		}
 	}
-	c.SameDigests()
+	c.WaitSameDigests()
 }
 
 func TestFailover_lostReplyIsAppliedOnce(t *testing.T) {
@@ -192,22 +192,22 @@ func TestFailover_lostReplyIsAppliedOnce(t *testing.T) {
 	before := c.Node(leader).Status().Seq
 
 	c.Network.Block(leader, follower) // the request gets through, the answer does not
-	answered := make(chan error, 1)
+	done := make(chan error, 1)
 	go func() {
 		_, err := c.Node(follower).Propose(context.Background(), clustertest.CreateOrganization(1))
-		answered <- err
+		done <- err
 	}()
 	clustertest.Eventually(t, "the command is applied", func() bool { return c.Node(leader).Status().Seq > before }, nil)
 	c.Network.Reset(leader, follower) // the answer is lost
 	c.Network.Heal()
-	if err := <-answered; err != nil {
+	if err := <-done; err != nil {
 		t.Errorf("the write was applied, but its caller was told %v", err)
 	}
-	if retries := counter(t, c.Node(follower), "domicile_cluster_retries_total"); retries == 0 {
+	if retries := metricValue(t, c.Node(follower), "domicile_cluster_retries_total"); retries == 0 {
 		t.Error("nothing was tried again: the test lost no answer")
 	}
 	c.WaitReady()
-	c.SameDigests()
+	c.WaitSameDigests()
 }
 
 func TestFailover_partitionHeals(t *testing.T) {
@@ -219,7 +219,7 @@ func TestFailover_partitionHeals(t *testing.T) {
 	// The majority goes on.
 	others := []int{(old + 1) % 3, (old + 2) % 3}
 	propose(t, c.Node(others[0]), clustertest.CreateOrganization(1))
-	if !has(t, c.Node(others[1]), 1) {
+	if !hasOrganization(t, c.Node(others[1]), 1) {
 		t.Error("the majority does not see its own write")
 	}
 	// The minority takes nothing and confirms nothing.
@@ -234,14 +234,14 @@ func TestFailover_partitionHeals(t *testing.T) {
 
 	c.Network.Heal()
 	c.WaitReady()
-	if !has(t, c.Node(old), 1) {
+	if !hasOrganization(t, c.Node(old), 1) {
 		t.Error("the former leader does not see what was written without it")
 	}
-	c.SameDigests()
+	c.WaitSameDigests()
 }
 
 // When the power is back, nodes elect a leader without waiting for the heartbeat of one.
-func TestFailover_ofAllWaitsForNoHeartbeat(t *testing.T) {
+func TestFailover_fullRestartElectsLeaderImmediately(t *testing.T) {
 	heartbeat := time.Duration(0) // default
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.Timing.Heartbeat, config.Timing.Election = heartbeat, heartbeat

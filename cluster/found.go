@@ -20,57 +20,57 @@ import (
 )
 
 const (
-	formPause   = 100 * time.Millisecond // between two looks at the seeds
-	askPatience = 2 * time.Second
+	formInterval = 100 * time.Millisecond // between two looks at the seeds
+	callTimeout  = 2 * time.Second
 )
 
-// introduction answers callHello: who this is and what it knows of a cluster.
-type introduction struct {
-	self     peer.Address
-	members  int    // servers in the configuration; 0 for a node without data
-	expect   int    // BootstrapExpect
-	founders string // the founders' addresses, as this node's configuration has them
-	leader   peer.Address
-	places   []string // where it has met other nodes; the first releases do not say
+// helloResponse answers callHello: who this is and what it knows of a cluster.
+type helloResponse struct {
+	self      peer.Address
+	members   int    // servers in the configuration; 0 for a node without data
+	expect    int    // BootstrapExpect
+	founders  string // the founders' addresses, as this node's configuration has them
+	leader    peer.Address
+	addresses []string // where it has met other nodes; the first releases do not say
 }
 
-// wantPlaces is what a node sends with callHello to be told where others are. Without it the answer is that of the first
+// wantAddresses is what a node sends with callHello to be told where others are. Without it the answer is that of the first
 // releases, which take nothing more.
-const wantPlaces = 1
+const wantAddresses = 1
 
-func (s *session) hello(_ context.Context, r *wire.Reader, w *wire.Writer) error {
+func (s *session) handleHello(_ context.Context, r *wire.Reader, w *wire.Writer) error {
 	m := s.node.members
-	i := m.introduce()
-	if i.members == 0 {
+	hello := m.newHelloResponse()
+	if hello.members == 0 {
 		// No founder bootstraps while a seed fails this call, not even a founder of an earlier release.
-		if err := m.config.BootstrapCheck.vote(); err != nil {
+		if err := m.config.BootstrapCheck.helloError(); err != nil {
 			return err
 		}
 	}
-	w.Text(string(i.self.Server()))
-	w.Uint(uint64(i.members)) //nolint:gosec // a count
-	w.Uint(uint64(i.expect))  //nolint:gosec // not negative
-	w.Text(i.founders)
-	w.Text(string(i.leader.Server()))
+	w.Text(string(hello.self.Server()))
+	w.Uint(uint64(hello.members)) //nolint:gosec // a count
+	w.Uint(uint64(hello.expect))  //nolint:gosec // not negative
+	w.Text(hello.founders)
+	w.Text(string(hello.leader.Server()))
 	if r.Len() > 0 {
-		wire.Texts(wire.Into(w), &i.places)
+		wire.Texts(wire.ForWriter(w), &hello.addresses)
 	}
 	return nil
 }
 
-func (m *membership) introduce() introduction {
-	return introduction{
-		self:     m.self,
-		members:  len(m.servers()),
-		expect:   m.config.BootstrapExpect,
-		founders: strings.Join(m.founders(), ","),
-		leader:   m.leadership.current.Load().address,
-		places:   m.link.Places(),
+func (m *membership) newHelloResponse() helloResponse {
+	return helloResponse{
+		self:      m.self,
+		members:   len(m.servers()),
+		expect:    m.config.BootstrapExpect,
+		founders:  strings.Join(m.founders(), ","),
+		leader:    m.leadership.current.Load().address,
+		addresses: m.link.KnownAddresses(),
 	}
 }
 
-func decodeIntroduction(r *wire.Reader) (introduction, error) {
-	i := introduction{
+func decodeHelloResponse(r *wire.Reader) (helloResponse, error) {
+	hello := helloResponse{
 		self:     peer.ParseAddress(raft.ServerAddress(r.Text())),
 		members:  int(r.Uint()), //nolint:gosec // a count
 		expect:   int(r.Uint()), //nolint:gosec // a count
@@ -78,9 +78,9 @@ func decodeIntroduction(r *wire.Reader) (introduction, error) {
 		leader:   peer.ParseAddress(raft.ServerAddress(r.Text())),
 	}
 	if r.Len() > 0 {
-		wire.Texts(wire.From(r), &i.places)
+		wire.Texts(wire.ForReader(r), &hello.addresses)
 	}
-	return i, r.Done()
+	return hello, r.Done()
 }
 
 // founders returns the addresses that may found the cluster: they depend on the configuration alone, never on who happens
@@ -98,47 +98,47 @@ var joiningKey = []byte("DomicileJoining")
 
 // markJoining sets the mark in an empty data directory, and reports whether it is set.
 func markJoining(disk *storage.Storage) (bool, error) {
-	known, err := raft.HasExistingState(disk.Logs, disk.Stable, disk.Snapshots)
+	hasState, err := raft.HasExistingState(disk.Logs, disk.Stable, disk.Snapshots)
 	if err != nil {
 		return false, fmt.Errorf("read the log: %w", err)
 	}
-	if !known {
+	if !hasState {
 		return true, disk.Stable.SetUint64(joiningKey, 1)
 	}
 	mark, err := disk.Stable.GetUint64(joiningKey)
 	return err == nil && mark == 1, nil // directories of the first releases have no mark
 }
 
-// removed reports that there is a cluster which this node was taken out of, or is on its way out of.
-func (m *membership) removed() bool {
-	_, member := m.entry()
-	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.since(m.self.ID) != 0)
+// isRemoved reports that there is a cluster which this node was taken out of, or is on its way out of.
+func (m *membership) isRemoved() bool {
+	_, member := m.ownEntry()
+	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.removedAt(m.self.ID) != 0)
 }
 
-// apart reports that this node was removed from its cluster and has no leader to follow any more. One that is still on its way out waits for
+// isDetached reports that this node was removed from its cluster and has no leader to follow any more. One that is still on its way out waits for
 // an election like the others: balancers may not have noticed yet.
-func (m *membership) apart() bool {
-	if m.leadership.current.Load().known() || !m.removed() {
+func (m *membership) isDetached() bool {
+	if m.leadership.current.Load().isKnown() || !m.isRemoved() {
 		return false
 	}
-	_, member := m.entry()
-	return !member || m.config.Now().Sub(m.removals.since(m.self.ID).UTC()) >= m.config.Timing.Leave
+	_, member := m.ownEntry()
+	return !member || m.config.Now().Sub(m.removals.removedAt(m.self.ID).UTC()) >= m.config.Timing.Leave
 }
 
-// wayBack says how a removed node becomes a member again.
-func (m *membership) wayBack() string {
+// rejoinHint says how a removed node becomes a member again.
+func (m *membership) rejoinHint() string {
 	return "to let it join again, run domicile member allow " + peer.NodeName(m.self.ID) + " and empty its data directory"
 }
 
-// noteJoined takes the mark away once this node is a member. It is called before the node says that it is ready, so that one which is
+// clearJoining takes the mark away once this node is a member. It is called before the node says that it is ready, so that one which is
 // removed right afterwards does not join again.
 //
 // The node's own log is no proof, because the next leader may lack the entry. A vote is proof: it follows a committed entry.
-func (m *membership) noteJoined() {
+func (m *membership) clearJoining() {
 	if !m.joining.Load() {
 		return
 	}
-	entry, member := m.entry()
+	entry, member := m.ownEntry()
 	if !member || entry.Suffrage != raft.Voter && !m.admitted.Load() || !m.joining.CompareAndSwap(true, false) {
 		return
 	}
@@ -147,68 +147,68 @@ func (m *membership) noteJoined() {
 	}
 }
 
-// form makes this node a member, by founding or by joining, and returns then. A node that was removed from the cluster
+// bootstrapOrJoin makes this node a member, by founding or by joining, and returns then. A node that was removed from the cluster
 // stays aside: only an emptied data directory may join again.
-func (m *membership) form(ctx context.Context) {
+func (m *membership) bootstrapOrJoin(ctx context.Context) {
 	// Another founder can make this node a member at any time, and a member must never advise a restore.
-	defer m.config.BootstrapCheck.report(nil, m.logger)
+	defer m.config.BootstrapCheck.setBlocked(nil, m.logger)
 	level := slog.LevelInfo
-	for ctx.Err() == nil && !m.removed() {
-		m.noteJoined()
-		entry, member := m.entry()
+	for ctx.Err() == nil && !m.isRemoved() {
+		m.clearJoining()
+		entry, member := m.ownEntry()
 		if member = member && !m.joining.Load(); member && peer.ParseAddress(entry.Address) == m.self {
 			return
 		}
-		if err := m.formOnce(ctx); err != nil {
-			text := "not a member yet"
+		if err := m.tryBootstrapOrJoin(ctx); err != nil {
+			msg := "not a member yet"
 			if member {
-				text = "this node has another address, which the others have to learn"
+				msg = "this node has another address, which the others have to learn"
 			}
-			m.logger.Log(ctx, level, text, "reason", err)
+			m.logger.Log(ctx, level, msg, "reason", err)
 			level = slog.LevelDebug // once is enough for an operator who is not looking for trouble
 		}
-		_ = pause.For(ctx, formPause)
+		_ = pause.For(ctx, formInterval)
 	}
 }
 
-// formOnce asks the seeds, and the members that this node knows, and acts on what they say. A member comes here when its
+// tryBootstrapOrJoin asks the seeds, and the members that this node knows, and acts on what they say. A member comes here when its
 // address has changed.
-func (m *membership) formOnce(ctx context.Context) error {
-	met, objected, failed := m.meetAll(ctx)
-	known := len(m.servers()) > 0
-	for _, i := range met {
-		known = known || i.members > 0
+func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
+	responses, objection, callErr := m.helloAll(ctx)
+	clusterExists := len(m.servers()) > 0
+	for _, hello := range responses {
+		clusterExists = clusterExists || hello.members > 0
 	}
 	check := m.config.BootstrapCheck
-	if known {
-		check.report(nil, m.logger)
-		for _, i := range met {
-			if i.members > 0 && i.leader.ID != "" && i.leader.ID != m.self.ID {
-				err := m.askToJoin(ctx, i.leader)
+	if clusterExists {
+		check.setBlocked(nil, m.logger)
+		for _, hello := range responses {
+			if hello.members > 0 && hello.leader.ID != "" && hello.leader.ID != m.self.ID {
+				err := m.requestJoin(ctx, hello.leader)
 				m.admitted.Store(err == nil)
 				return err
 			}
 		}
-		return errors.Join(errors.New("the members that answer have no leader"), failed)
+		return errors.Join(errors.New("the members that answer have no leader"), callErr)
 	}
-	objected = cmp.Or(check.run(ctx), objected)
-	if failed != nil {
+	objection = cmp.Or(check.run(ctx), objection)
+	if callErr != nil {
 		// The silent seed may hold the data, so the objection's advice to restore could lose writes.
-		check.report(nil, m.logger)
+		check.setBlocked(nil, m.logger)
 		if m.config.BootstrapExpect > 0 {
-			return fmt.Errorf("founding nothing while a seed is silent, because it may hold the region's data: %w", failed)
+			return fmt.Errorf("founding nothing while a seed is silent, because it may hold the region's data: %w", callErr)
 		}
-		return errors.Join(m.found(ctx, met), failed)
+		return errors.Join(m.bootstrap(ctx, responses), callErr)
 	}
-	if check.report(objected, m.logger); objected != nil {
-		return objected
+	if check.setBlocked(objection, m.logger); objection != nil {
+		return objection
 	}
-	return m.found(ctx, met)
+	return m.bootstrap(ctx, responses)
 }
 
-// meetAll asks everybody at once whose address this node knows, and returns what others than itself said, by address. objected is the
+// helloAll asks everybody at once whose address this node knows, and returns what others than itself said, by address. objected is the
 // reason of a node whose BootstrapCheck failed.
-func (m *membership) meetAll(ctx context.Context) (met map[string]introduction, objected, failed error) {
+func (m *membership) helloAll(ctx context.Context) (responses map[string]helloResponse, objection, callErr error) {
 	hosts := slices.Clone(m.config.Seeds)
 	for _, server := range m.servers() {
 		if server.ID != m.self.ID {
@@ -217,62 +217,62 @@ func (m *membership) meetAll(ctx context.Context) (met map[string]introduction, 
 	}
 	slices.Sort(hosts)
 	hosts = slices.DeleteFunc(slices.Compact(hosts), func(host string) bool { return host == m.self.Host })
-	type meeting struct {
+	type result struct {
 		host string
-		introduction
+		helloResponse
 		err error
 	}
-	meetings := make(chan meeting, len(hosts))
+	results := make(chan result, len(hosts))
 	for _, host := range hosts {
 		go func() {
-			i, err := m.meet(ctx, host)
-			meetings <- meeting{host, i, err}
+			hello, err := m.hello(ctx, host)
+			results <- result{host, hello, err}
 		}()
 	}
-	met = make(map[string]introduction)
+	responses = make(map[string]helloResponse)
 	for range hosts {
-		got := <-meetings
-		if objection, ok := errors.AsType[*directory.Error](got.err); ok && objection.Kind == objectionKind {
-			objected = errors.New(objection.Detail)
+		got := <-results
+		if rejection, ok := errors.AsType[*directory.Error](got.err); ok && rejection.Kind == objectionKind {
+			objection = errors.New(rejection.Detail)
 			continue
 		}
-		failed = errors.Join(failed, got.err)
+		callErr = errors.Join(callErr, got.err)
 		if got.err == nil && got.self.ID != m.self.ID {
-			met[got.host] = got.introduction
+			responses[got.host] = got.helloResponse
 		}
 	}
-	return met, objected, failed
+	return responses, objection, callErr
 }
 
-// meet asks who is at an address, and notes where it and the nodes that it has met are.
-func (m *membership) meet(ctx context.Context, host string) (introduction, error) {
-	ctx, cancel := context.WithTimeout(ctx, askPatience)
+// hello asks who is at an address, and notes where it and the nodes that it has met are.
+func (m *membership) hello(ctx context.Context, host string) (helloResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var w wire.Writer
-	w.Uint(wantPlaces)
+	w.Uint(wantAddresses)
 	body, err := m.callers.Call(ctx, peer.Address{Host: host}, nil, callHello, w.Bytes())
 	if err != nil {
-		return introduction{}, fmt.Errorf("seed %s: %w", host, err)
+		return helloResponse{}, fmt.Errorf("seed %s: %w", host, err)
 	}
-	r, err := openAnswer(body)
+	r, err := decodeResponse(body)
 	if err != nil {
-		return introduction{}, fmt.Errorf("seed %s: %w", host, err)
+		return helloResponse{}, fmt.Errorf("seed %s: %w", host, err)
 	}
-	i, err := decodeIntroduction(r)
+	hello, err := decodeHelloResponse(r)
 	if err != nil {
-		return introduction{}, fmt.Errorf("seed %s: %w", host, err)
+		return helloResponse{}, fmt.Errorf("seed %s: %w", host, err)
 	}
-	m.link.Met(i.self)
-	for _, place := range i.places {
-		m.link.Heard(peer.ParseAddress(raft.ServerAddress(place)))
+	m.link.RecordAddress(hello.self)
+	for _, address := range hello.addresses {
+		m.link.RecordReportedAddress(peer.ParseAddress(raft.ServerAddress(address)))
 	}
-	return i, nil
+	return hello, nil
 }
 
-// found bootstraps raft once every seed has answered, and so every founder, and none holds data: no set of emptied nodes
+// bootstrap bootstraps raft once every seed has answered, and so every founder, and none holds data: no set of emptied nodes
 // founds a second cluster beside one that is down, or that was restored from a backup. Every founder writes the same
 // configuration, so it does not matter who is first.
-func (m *membership) found(ctx context.Context, met map[string]introduction) error {
+func (m *membership) bootstrap(ctx context.Context, responses map[string]helloResponse) error {
 	founders := m.founders()
 	if !slices.Contains(founders, m.self.Host) {
 		return errors.New("waiting for a cluster to join")
@@ -284,21 +284,21 @@ func (m *membership) found(ctx context.Context, met map[string]introduction) err
 	for _, host := range founders {
 		self := m.self
 		if host != m.self.Host {
-			i, ok := met[host]
+			hello, ok := responses[host]
 			switch {
 			case !ok:
 				return fmt.Errorf("waiting for founder %s", host)
-			case i.expect != m.config.BootstrapExpect || i.founders != strings.Join(founders, ","):
+			case hello.expect != m.config.BootstrapExpect || hello.founders != strings.Join(founders, ","):
 				return fmt.Errorf("founder %s expects %d founders (%s), this node %d (%s): configure them alike",
-					host, i.expect, i.founders, m.config.BootstrapExpect, strings.Join(founders, ","))
+					host, hello.expect, hello.founders, m.config.BootstrapExpect, strings.Join(founders, ","))
 			}
-			self = i.self
+			self = hello.self
 		}
 		configuration.Servers = append(configuration.Servers, raft.Server{Suffrage: raft.Voter, ID: self.ID, Address: self.Server()})
 	}
-	for _, i := range met {
-		if i.members > 0 {
-			return fmt.Errorf("%s is already a member of a cluster", i.self.Host)
+	for _, hello := range responses {
+		if hello.members > 0 {
+			return fmt.Errorf("%s is already a member of a cluster", hello.self.Host)
 		}
 	}
 	err := await(ctx, m.raft.BootstrapCluster(configuration))
@@ -309,15 +309,15 @@ func (m *membership) found(ctx context.Context, met map[string]introduction) err
 	return nil
 }
 
-// askToJoin asks the leader to make this node a member, or to note its new address.
-func (m *membership) askToJoin(ctx context.Context, leader peer.Address) error {
-	ctx, cancel := context.WithTimeout(ctx, changePatience)
+// requestJoin asks the leader to make this node a member, or to note its new address.
+func (m *membership) requestJoin(ctx context.Context, leader peer.Address) error {
+	ctx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 	defer cancel()
 	var w wire.Writer
 	w.Text(string(m.self.Server()))
 	body, err := m.callers.Call(ctx, leader, nil, callJoin, w.Bytes())
 	if err == nil {
-		_, err = openAnswer(body)
+		_, err = decodeResponse(body)
 	}
 	if err != nil {
 		return fmt.Errorf("join through %s: %w", leader.Host, err)

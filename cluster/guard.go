@@ -13,30 +13,30 @@ import (
 )
 
 const (
-	guardPause = time.Second // between two looks
+	monitorInterval = time.Second // between two looks
 	// maxWriteRejection is how long a leadership transfer may block writes. raft may wait that long for a follower.
 	maxWriteRejection = transportTimeout + 2*time.Second
 	// maxBarrierRejection is shorter, because the region serves no reads either until the first entry of a term is applied.
 	maxBarrierRejection = 3 * time.Second
 )
 
-// guard watches for the faults of the raft library that nothing in it notices, and takes snapshots by size and age.
-type guard struct {
+// monitor watches for the faults of the raft library that nothing in it notices, and takes snapshots by size and age.
+type monitor struct {
 	node *Node
 
-	answered atomic.Int64 // Unix nanoseconds when raft's main loop last answered
+	lastResponse atomic.Int64 // Unix nanoseconds when raft's main loop last answered
 }
 
-func newGuard(n *Node) *guard {
-	g := &guard{node: n}
-	g.answered.Store(time.Now().UnixNano())
+func newMonitor(n *Node) *monitor {
+	g := &monitor{node: n}
+	g.lastResponse.Store(time.Now().UnixNano())
 	return g
 }
 
-func (g *guard) run(ctx context.Context, work *sync.WaitGroup) {
-	work.Go(func() { g.knock(ctx) })
-	work.Go(func() { g.yield(ctx) })
-	work.Go(func() { g.snapshot(ctx) })
+func (g *monitor) run(ctx context.Context, work *sync.WaitGroup) {
+	work.Go(func() { g.pingLoop(ctx) })
+	work.Go(func() { g.watchDisk(ctx) })
+	work.Go(func() { g.snapshotLoop(ctx) })
 	work.Go(func() {
 		if err := raftfix.BackOffElections(ctx, g.node.raft); err != nil {
 			g.node.logger.Error("elections may fail on slow disks", "error", err)
@@ -44,45 +44,45 @@ func (g *guard) run(ctx context.Context, work *sync.WaitGroup) {
 	})
 }
 
-// silence is for how long raft's main loop has not answered.
-func (g *guard) silence() time.Duration {
-	return time.Since(time.Unix(0, g.answered.Load()))
+// sinceLastResponse is for how long raft's main loop has not answered.
+func (g *monitor) sinceLastResponse() time.Duration {
+	return time.Since(time.Unix(0, g.lastResponse.Load()))
 }
 
-// knockOn checks that raft's main loop still responds. Bootstrapping with an empty configuration is refused in every state and
+// pingRaft checks that raft's main loop still responds. Bootstrapping with an empty configuration is refused in every state and
 // changes nothing, but only the main loop can refuse it.
-func knockOn(r *raft.Raft) raft.Future { return r.BootstrapCluster(raft.Configuration{}) }
+func pingRaft(r *raft.Raft) raft.Future { return r.BootstrapCluster(raft.Configuration{}) }
 
-// knock notes when raft's main loop answers.
-func (g *guard) knock(ctx context.Context) {
+// pingLoop notes when raft's main loop answers.
+func (g *monitor) pingLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		done := make(chan struct{})
 		go func() {
-			_ = knockOn(g.node.raft).Error()
+			_ = pingRaft(g.node.raft).Error()
 			close(done)
 		}()
 		select {
 		case <-done:
-			g.answered.Store(time.Now().UnixNano())
+			g.lastResponse.Store(time.Now().UnixNano())
 		case <-ctx.Done():
 			return
 		}
-		_ = pause.For(ctx, guardPause)
+		_ = pause.For(ctx, monitorInterval)
 	}
 }
 
-// yield hands leadership over while this node's disk can take no writes. If no other one can, this node keeps leading, so reads go on.
-func (g *guard) yield(ctx context.Context) {
+// watchDisk hands leadership over while this node's disk can take no writes. If no other one can, this node keeps leading, so reads go on.
+func (g *monitor) watchDisk(ctx context.Context) {
 	warned := false
-	for pause.For(ctx, guardPause/4) == nil {
-		trouble := g.node.storage.Healthy()
-		if trouble == nil || g.node.raft.State() != raft.Leader {
+	for pause.For(ctx, monitorInterval/4) == nil {
+		diskErr := g.node.storage.Healthy()
+		if diskErr == nil || g.node.raft.State() != raft.Leader {
 			warned = false
 			continue
 		}
 		err := g.node.members.handOver(ctx, "")
 		if err == nil {
-			g.node.logger.Info("handed the leadership over because of the disk", "reason", trouble)
+			g.node.logger.Info("handed the leadership over because of the disk", "reason", diskErr)
 		} else if !warned {
 			g.node.logger.Warn("hand over because of the disk", "error", err)
 		}
@@ -93,25 +93,25 @@ func (g *guard) yield(ctx context.Context) {
 // watchTransfers returns a watch that ends the process if a leadership transfer blocks the log for longer than limit.
 func (n *Node) watchTransfers(limit time.Duration) *raftfix.TransferWatch {
 	return &raftfix.TransferWatch{Limit: limit, OnStuck: func(elapsed time.Duration) {
-		n.stall("a transfer of leadership never ended", "since", elapsed)
+		n.failStalled("a transfer of leadership never ended", "since", elapsed)
 	}}
 }
 
-// snapshot takes a snapshot when the backlog is large enough, or after SnapshotMaxAge if anything was written. raft itself only
+// snapshotLoop takes a snapshot when the backlog is large enough, or after SnapshotMaxAge if anything was written. raft itself only
 // counts entries, which says little: an entry holds between one command and 256.
-func (g *guard) snapshot(ctx context.Context) {
+func (g *monitor) snapshotLoop(ctx context.Context) {
 	config := g.node.config
-	taken, seq := time.Now(), g.node.fsm.View().Seq()
-	for pause.For(ctx, config.SnapshotInterval) == nil && !g.node.divergence.excluded() {
-		seen := g.node.fsm.View().Seq()
-		due := g.node.backlog.due(config.SnapshotInterval, config.SnapshotCost)
-		if !due && (time.Since(taken) <= config.SnapshotMaxAge || seen == seq) {
+	lastSnapshot, seq := time.Now(), g.node.fsm.View().Seq()
+	for pause.For(ctx, config.SnapshotInterval) == nil && !g.node.divergence.isExcluded() {
+		currentSeq := g.node.fsm.View().Seq()
+		due := g.node.backlog.isSnapshotDue(config.SnapshotInterval, config.SnapshotCost)
+		if !due && (time.Since(lastSnapshot) <= config.SnapshotMaxAge || currentSeq == seq) {
 			continue
 		}
 		if err := await(ctx, g.node.raft.Snapshot()); err != nil {
 			g.node.logger.Warn("take a snapshot", "error", err)
 			continue
 		}
-		taken, seq = time.Now(), seen
+		lastSnapshot, seq = time.Now(), currentSeq
 	}
 }

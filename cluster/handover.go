@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	transferTries = 3
-	// successorPatience is how long voters have for answering that they can take over.
-	successorPatience = time.Second
+	transferAttempts = 3
+	// successorTimeout is how long voters have for answering that they can take over.
+	successorTimeout = time.Second
 )
 
 // HandOver transfers leadership to another voter. Unlike TransferLeadership it works on every node, not only on the leader. to
@@ -28,31 +28,31 @@ const (
 func (n *Node) HandOver(ctx context.Context, to string) error {
 	var w wire.Writer
 	w.Text(to)
-	here := func(ctx context.Context) error { return n.members.handOver(ctx, to) }
-	_, err := n.onLeader(ctx, here, callHandOver, w.Bytes())
+	local := func(ctx context.Context) error { return n.members.handOver(ctx, to) }
+	_, err := n.runOnLeader(ctx, local, callHandOver, w.Bytes())
 	if err == nil && to != "" {
 		return n.awaitLeader(ctx, to)
 	}
-	if _, ours := errors.AsType[*directory.Error](err); err == nil || ours {
+	if _, ok := errors.AsType[*directory.Error](err); err == nil || ok {
 		return err
 	}
-	return unavailable(err, "the leadership could not be handed over")
+	return unavailableError(err, "the leadership could not be handed over")
 }
 
 // awaitLeader waits until a certain node leads. Another one may have won the election, or have been chosen by a leader of the
 // first releases, which hears no names.
 func (n *Node) awaitLeader(ctx context.Context, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, successorPatience)
+	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
 	defer cancel()
 	for {
 		leader := n.leadership.current.Load()
-		if leader.known() && named(name)(raft.Server{ID: leader.address.ID}) {
+		if leader.isKnown() && matchNameOrID(name)(raft.Server{ID: leader.address.ID}) {
 			return nil
 		}
 		select {
 		case <-leader.changed:
 		case <-ctx.Done():
-			return unavailable(nil, "%s did not take over; see who leads, and try again", name)
+			return unavailableError(nil, "%s did not take over; see who leads, and try again", name)
 		}
 	}
 }
@@ -60,7 +60,7 @@ func (n *Node) awaitLeader(ctx context.Context, name string) error {
 // TransferLeadership makes another voter the leader if this node leads, and does nothing otherwise. Writes that arrive
 // meanwhile wait for the new leader.
 func (n *Node) TransferLeadership(ctx context.Context) error {
-	if n.raft.State() != raft.Leader || n.count(raft.Voter) < 2 {
+	if n.raft.State() != raft.Leader || n.countServers(raft.Voter) < 2 {
 		return nil
 	}
 	if err := n.members.handOver(ctx, ""); err != nil && !errors.Is(err, errNotLeader) {
@@ -69,7 +69,7 @@ func (n *Node) TransferLeadership(ctx context.Context) error {
 	return nil
 }
 
-func (s *session) handOver(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
+func (s *session) handleHandOver(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	to := ""
 	if r.Len() > 0 { // the first releases name nobody
 		to = r.Text()
@@ -89,10 +89,10 @@ func (m *membership) handOver(ctx context.Context, to string) error {
 	if err != nil || len(candidates) == 0 {
 		return err
 	}
-	for range transferTries {
-		successor, missing := m.successor(ctx, candidates)
-		if missing != nil {
-			return missing
+	for range transferAttempts {
+		successor, chooseErr := m.chooseSuccessor(ctx, candidates)
+		if chooseErr != nil {
+			return chooseErr
 		}
 		err = await(ctx, m.raft.LeadershipTransferToServer(successor.ID, successor.Address))
 		if err == nil || m.raft.State() != raft.Leader {
@@ -115,7 +115,7 @@ func (m *membership) candidates(to string) ([]raft.Server, error) {
 		return others, nil
 	}
 	servers := m.servers()
-	i := slices.IndexFunc(servers, named(to))
+	i := slices.IndexFunc(servers, matchNameOrID(to))
 	switch {
 	case i < 0:
 		return nil, directory.Errorf(directory.KindNotFound, "to", "there is no member %q", to)
@@ -127,32 +127,32 @@ func (m *membership) candidates(to string) ([]raft.Server, error) {
 	return servers[i : i+1], nil
 }
 
-// successor returns the first of the candidates that says it can lead. raft would pick by what it last heard of them, and
+// chooseSuccessor returns the first of the candidates that says it can lead. raft would pick by what it last heard of them, and
 // take no writes while it waits for one that hangs.
-func (m *membership) successor(ctx context.Context, candidates []raft.Server) (raft.Server, error) {
-	ctx, cancel := context.WithTimeout(ctx, successorPatience)
+func (m *membership) chooseSuccessor(ctx context.Context, candidates []raft.Server) (raft.Server, error) {
+	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
 	defer cancel()
-	type answer struct {
+	type result struct {
 		candidate raft.Server
-		obstacle  string
+		problem   string
 	}
-	answers := make(chan answer, len(candidates))
+	results := make(chan result, len(candidates))
 	for _, candidate := range candidates {
-		go func() { answers <- answer{candidate, m.obstacle(ctx, candidate)} }()
+		go func() { results <- result{candidate, m.checkCanLead(ctx, candidate)} }()
 	}
 	var reasons []string
 	for range candidates {
-		next := <-answers
-		if next.obstacle == "" {
+		next := <-results
+		if next.problem == "" {
 			return next.candidate, nil
 		}
-		reasons = append(reasons, peer.NodeName(next.candidate.ID)+" "+next.obstacle)
+		reasons = append(reasons, peer.NodeName(next.candidate.ID)+" "+next.problem)
 	}
 	slices.Sort(reasons)
-	return raft.Server{}, unavailable(nil, "the leadership cannot be handed over: %s", strings.Join(reasons, ", "))
+	return raft.Server{}, unavailableError(nil, "the leadership cannot be handed over: %s", strings.Join(reasons, ", "))
 }
 
-// named matches a member by its node's name or its id.
-func named(name string) func(raft.Server) bool {
+// matchNameOrID matches a member by its node's name or its id.
+func matchNameOrID(name string) func(raft.Server) bool {
 	return func(s raft.Server) bool { return string(s.ID) == name || peer.NodeName(s.ID) == name }
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// raftLog is the raft library's logger on top of slog. Only its errors are for operators: of every change of state, and of
+// raftLogger is the raft library's logger on top of slog. Only its errors are for operators: of every change of state, and of
 // peers that do not answer, leadership.go and lives.go tell once and in our words.
-type raftLog struct {
+type raftLogger struct {
 	hclog.Logger // answers the questions that nobody asks
 	logger       *slog.Logger
 }
 
-func hclogger(logger *slog.Logger) hclog.Logger {
-	return raftLog{Logger: hclog.NewNullLogger(), logger: logger.With("library", "raft")}
+func newRaftLogger(logger *slog.Logger) hclog.Logger {
+	return raftLogger{Logger: hclog.NewNullLogger(), logger: logger.With("library", "raft")}
 }
 
 var hclogLevels = map[hclog.Level]slog.Level{
@@ -26,8 +26,8 @@ var hclogLevels = map[hclog.Level]slog.Level{
 	hclog.Error: slog.LevelWarn,
 }
 
-// ofPeers are the errors that the library repeats for as long as a peer, or this node, is gone or cut off.
-var ofPeers = map[string]bool{
+// peerErrorMessages are the errors that the library repeats for as long as a peer, or this node, is gone or cut off.
+var peerErrorMessages = map[string]bool{
 	"failed to accept connection":               true,
 	"failed to appendEntries to":                true,
 	"failed to heartbeat to":                    true,
@@ -37,22 +37,22 @@ var ofPeers = map[string]bool{
 	"peer has newer term, stopping replication": true,
 }
 
-func (l raftLog) Log(level hclog.Level, text string, args ...any) {
-	as := hclogLevels[level]
-	if ofPeers[text] {
-		as = slog.LevelDebug
+func (l raftLogger) Log(level hclog.Level, msg string, args ...any) {
+	slogLevel := hclogLevels[level]
+	if peerErrorMessages[msg] {
+		slogLevel = slog.LevelDebug
 	}
-	l.logger.Log(context.Background(), as, text, args...)
+	l.logger.Log(context.Background(), slogLevel, msg, args...)
 }
 
-func (l raftLog) Trace(text string, args ...any) { l.Log(hclog.Trace, text, args...) }
-func (l raftLog) Debug(text string, args ...any) { l.Log(hclog.Debug, text, args...) }
-func (l raftLog) Info(text string, args ...any)  { l.Log(hclog.Info, text, args...) }
-func (l raftLog) Warn(text string, args ...any)  { l.Log(hclog.Warn, text, args...) }
-func (l raftLog) Error(text string, args ...any) { l.Log(hclog.Error, text, args...) }
+func (l raftLogger) Trace(msg string, args ...any) { l.Log(hclog.Trace, msg, args...) }
+func (l raftLogger) Debug(msg string, args ...any) { l.Log(hclog.Debug, msg, args...) }
+func (l raftLogger) Info(msg string, args ...any)  { l.Log(hclog.Info, msg, args...) }
+func (l raftLogger) Warn(msg string, args ...any)  { l.Log(hclog.Warn, msg, args...) }
+func (l raftLogger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
-func (l raftLog) With(args ...any) hclog.Logger {
-	return raftLog{Logger: l.Logger, logger: l.logger.With(args...)}
+func (l raftLogger) With(args ...any) hclog.Logger {
+	return raftLogger{Logger: l.Logger, logger: l.logger.With(args...)}
 }
-func (l raftLog) Named(string) hclog.Logger      { return l }
-func (l raftLog) ResetNamed(string) hclog.Logger { return l }
+func (l raftLogger) Named(string) hclog.Logger      { return l }
+func (l raftLogger) ResetNamed(string) hclog.Logger { return l }

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// headStarts let followers write new entries to their disks while the leader still writes them to its own. raft sends entries
+// earlySender let followers write new entries to their disks while the leader still writes them to its own. raft sends entries
 // only after they are on the leader's disk, so a write would take two flushes, one after the other. Here they are sent when
 // raft begins to store them. When raft sends them itself, it gets the answer to the request that is already in progress.
 //
@@ -16,9 +16,9 @@ import (
 // and a leader that did not store its own steps down.
 //
 // While somebody reads, followers also hear of a commit at once, see announce.
-type headStarts struct {
-	send      appendEntries
-	announced func(raft.ServerID, *raft.AppendEntriesRequest, bool) // hears whether a follower agreed
+type earlySender struct {
+	send       appendEntries
+	onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool) // hears whether a follower agreed
 
 	mu        sync.Mutex
 	followers map[raft.ServerID]*followerLog // guarded by mu
@@ -29,84 +29,84 @@ type headStarts struct {
 // appendEntries is raft's call to a follower.
 type appendEntries func(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 
-func newHeadStarts(send appendEntries, announced func(raft.ServerID, *raft.AppendEntriesRequest, bool)) *headStarts {
-	return &headStarts{send: send, announced: announced, followers: make(map[raft.ServerID]*followerLog)}
+func newEarlySender(send appendEntries, onAnnounce func(raft.ServerID, *raft.AppendEntriesRequest, bool)) *earlySender {
+	return &earlySender{send: send, onAnnounce: onAnnounce, followers: make(map[raft.ServerID]*followerLog)}
 }
 
 // followerLog is what a follower has last agreed to.
 type followerLog struct {
-	next  raft.AppendEntriesRequest // that follows, without its entries
-	to    raft.ServerAddress
-	alive time.Time
-	start *headStart // the latest
+	next    raft.AppendEntriesRequest // that follows, without its entries
+	to      raft.ServerAddress
+	lastAck time.Time
+	early   *earlyRequest // the latest
 }
 
-// headStart is one request, and its answer once done is closed.
-type headStart struct {
-	args raft.AppendEntriesRequest
-	done chan struct{}
-	resp raft.AppendEntriesResponse
-	err  error
-	at   time.Time
+// earlyRequest is one request, and its answer once done is closed.
+type earlyRequest struct {
+	args     raft.AppendEntriesRequest
+	done     chan struct{}
+	resp     raft.AppendEntriesResponse
+	err      error
+	finished time.Time
 }
 
-// give sends entries that this node is about to store to the followers that have everything before them. One that does not lead in their term has none.
-func (s *headStarts) give(logs []*raft.Log) {
+// sendEarly sends entries that this node is about to store to the followers that have everything before them. One that does not lead in their term has none.
+func (s *earlySender) sendEarly(logs []*raft.Log) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id, f := range s.followers {
-		if f.next.Term != logs[0].Term || f.next.PrevLogEntry != logs[0].Index-1 || time.Since(f.alive) > maxAge {
+		if f.next.Term != logs[0].Term || f.next.PrevLogEntry != logs[0].Index-1 || time.Since(f.lastAck) > maxResponseAge {
 			continue
 		}
-		start := &headStart{args: f.next, done: make(chan struct{})}
-		start.args.Entries = logs
-		start.args.LeaderCommitIndex = max(f.next.LeaderCommitIndex, s.committed.index)
-		f.start = start
+		early := &earlyRequest{args: f.next, done: make(chan struct{})}
+		early.args.Entries = logs
+		early.args.LeaderCommitIndex = max(f.next.LeaderCommitIndex, s.committed.index)
+		f.early = early
 		go func() {
-			defer close(start.done)
-			start.err = s.send(id, f.to, &start.args, &start.resp)
-			start.at = time.Now()
-			s.answered(id, f.to, &start.args, start.err == nil && start.resp.Success)
+			defer close(early.done)
+			early.err = s.send(id, f.to, &early.args, &early.resp)
+			early.finished = time.Now()
+			s.recordResponse(id, f.to, &early.args, early.err == nil && early.resp.Success)
 		}()
 	}
 }
 
-// call is raft's request. If the same entries are under way to the follower, it waits for the answer to those.
-func (s *headStarts) call(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	if start := s.same(id, args); start != nil {
-		<-start.done
-		if time.Since(start.at) < maxAge {
-			*resp = start.resp
-			return start.err
+// sendOrWait is raft's request. If the same entries are under way to the follower, it waits for the answer to those.
+func (s *earlySender) sendOrWait(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if early := s.findEarlyRequest(id, args); early != nil {
+		<-early.done
+		if time.Since(early.finished) < maxResponseAge {
+			*resp = early.resp
+			return early.err
 		}
 	}
 	err := s.send(id, to, args, resp)
-	s.answered(id, to, args, err == nil && resp.Success)
+	s.recordResponse(id, to, args, err == nil && resp.Success)
 	return err
 }
 
-// same returns the head start that has the entries of a request, nil if there is none. Within a term, where they stand says which they are.
-func (s *headStarts) same(id raft.ServerID, args *raft.AppendEntriesRequest) *headStart {
+// findEarlyRequest returns the head start that has the entries of a request, nil if there is none. Within a term, where they stand says which they are.
+func (s *earlySender) findEarlyRequest(id raft.ServerID, args *raft.AppendEntriesRequest) *earlyRequest {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.followers[id]
-	if f == nil || f.start == nil || len(args.Entries) == 0 {
+	if f == nil || f.early == nil || len(args.Entries) == 0 {
 		return nil
 	}
-	sent := &f.start.args
+	sent := &f.early.args
 	if sent.Term != args.Term || sent.PrevLogEntry != args.PrevLogEntry || len(sent.Entries) != len(args.Entries) {
 		return nil
 	}
-	return f.start
+	return f.early
 }
 
-// answered notes up to where a follower's log agrees with this node's. In one term that only grows.
-func (s *headStarts) answered(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, agreed bool) {
+// recordResponse notes up to where a follower's log agrees with this node's. In one term that only grows.
+func (s *earlySender) recordResponse(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, success bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.followers[id]
 	switch {
-	case !agreed:
+	case !success:
 		delete(s.followers, id)
 		return
 	case f == nil && isHeartbeat(args):
@@ -117,7 +117,7 @@ func (s *headStarts) answered(id raft.ServerID, to raft.ServerAddress, args *raf
 	case f.next.Term > args.Term:
 		return
 	}
-	f.alive = time.Now()
+	f.lastAck = time.Now()
 	f.next.Entries = nil
 	index, term := args.PrevLogEntry, args.PrevLogTerm
 	if n := len(args.Entries); n > 0 {
@@ -130,8 +130,8 @@ func (s *headStarts) answered(id raft.ServerID, to raft.ServerAddress, args *raf
 	s.announce(id, f)
 }
 
-// commit notes that an entry is committed.
-func (s *headStarts) commit(log *raft.Log) {
+// recordCommit notes that an entry is committed.
+func (s *earlySender) recordCommit(log *raft.Log) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.committed.index, s.committed.term = log.Index, log.Term
@@ -140,8 +140,8 @@ func (s *headStarts) commit(log *raft.Log) {
 	}
 }
 
-// read notes that a read is being confirmed. Most revocations begin with one, too.
-func (s *headStarts) read() {
+// recordRead notes that a read is being confirmed. Most revocations begin with one, too.
+func (s *earlySender) recordRead() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.lastRead = time.Now()
@@ -150,38 +150,38 @@ func (s *headStarts) read() {
 	}
 }
 
-// announceFor is how long after a read commits are announced. Where nobody waits for it, that would make creates dearer by a tenth.
-const announceFor = 25 * time.Millisecond
+// announceWindow is how long after a read commits are announced. Where nobody waits for it, that would make creates dearer by a tenth.
+const announceWindow = 25 * time.Millisecond
 
 // announce tells a follower how much of what it has is committed. raft would wait for its timer, or for the next entries, which the
 // follower writes to its disk first; reads and revocations wait for the follower meanwhile. Only an entry of the term in which it agreed
 // counts: a later leader may have replaced what the follower agreed to. Call it with mu held.
-func (s *headStarts) announce(id raft.ServerID, f *followerLog) {
+func (s *earlySender) announce(id raft.ServerID, f *followerLog) {
 	index := min(s.committed.index, f.next.PrevLogEntry)
-	if s.committed.term != f.next.Term || index <= f.next.LeaderCommitIndex || time.Since(s.lastRead) > announceFor {
+	if s.committed.term != f.next.Term || index <= f.next.LeaderCommitIndex || time.Since(s.lastRead) > announceWindow {
 		return
 	}
 	f.next.LeaderCommitIndex = index
 	go func(to raft.ServerAddress, args raft.AppendEntriesRequest) {
 		var resp raft.AppendEntriesResponse
 		err := s.send(id, to, &args, &resp)
-		s.announced(id, &args, err == nil && resp.Success)
+		s.onAnnounce(id, &args, err == nil && resp.Success)
 	}(f.to, f.next)
 }
 
-// aheadLog gives entries a head start.
-type aheadLog struct {
+// earlySendLog gives entries a head start.
+type earlySendLog struct {
 	raft.LogStore
-	starts *headStarts
+	sender *earlySender
 }
 
 // StoreLog implements raft.LogStore.
-func (l aheadLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
+func (l earlySendLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
 
 // StoreLogs implements raft.LogStore.
-func (l aheadLog) StoreLogs(logs []*raft.Log) error {
+func (l earlySendLog) StoreLogs(logs []*raft.Log) error {
 	if len(logs) > 0 {
-		l.starts.give(logs)
+		l.sender.sendEarly(logs)
 	}
 	return l.LogStore.StoreLogs(logs)
 }

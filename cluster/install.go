@@ -9,14 +9,14 @@ import (
 	"domicile/fsm"
 )
 
-// installing counts the snapshots that are being received or restored. raft's main loop answers nothing meanwhile, which
+// installCounter counts the snapshots that are being received or restored. raft's main loop answers nothing meanwhile, which
 // for a large ledger takes longer than a hung loop is given.
-type installing struct{ count atomic.Int32 }
+type installCounter struct{ count atomic.Int32 }
 
 // restoringFSM counts restores.
 type restoringFSM struct {
 	*fsm.FSM
-	installing *installing
+	installing *installCounter
 }
 
 // Restore implements raft.FSM.
@@ -29,7 +29,7 @@ func (f restoringFSM) Restore(in io.ReadCloser) error {
 // receivingSnapshots counts snapshots that are being written, the node's own included.
 type receivingSnapshots struct {
 	raft.SnapshotStore
-	installing *installing
+	installing *installCounter
 }
 
 // Create implements raft.SnapshotStore.
@@ -44,7 +44,7 @@ func (s receivingSnapshots) Create(version raft.SnapshotVersion, index, term uin
 
 type receivingSink struct {
 	raft.SnapshotSink
-	installing *installing
+	installing *installCounter
 	ended      atomic.Bool
 }
 

@@ -17,11 +17,11 @@ import (
 	"domicile/fsm/wire"
 )
 
-func TestBatcher_entriesStayWithinBounds(t *testing.T) {
-	b := &batcher{limits: Limits{QueueCommands: 1000, QueueBytes: 8 << 20}, refuse: func() error { return nil }, wake: make(chan struct{}, 1), metrics: newMetrics(&Node{})}
+func TestBatcher_entriesStayWithinLimits(t *testing.T) {
+	b := &batcher{limits: Limits{QueueCommands: 1000, QueueBytes: 8 << 20}, checkWritable: func() error { return nil }, wake: make(chan struct{}, 1), metrics: newMetrics(&Node{})}
 	put := func(n, size int) {
 		for range n {
-			if err := b.put(&proposal{command: make([]byte, size), deadline: time.Now().Add(time.Hour)}); err != nil {
+			if err := b.enqueue(&proposal{command: make([]byte, size), deadline: time.Now().Add(time.Hour)}); err != nil {
 				t.Fatalf("put: %v", err)
 			}
 		}
@@ -31,7 +31,7 @@ func TestBatcher_entriesStayWithinBounds(t *testing.T) {
 	put(1, 1<<20)
 	put(1, 10)
 	var sizes []int
-	for batch := b.take(); len(batch) > 0; batch = b.take() {
+	for batch := b.nextBatch(); len(batch) > 0; batch = b.nextBatch() {
 		sizes = append(sizes, len(batch))
 	}
 	if want := []int{256, 46, 1, 1, 1}; !slices.Equal(sizes, want) {
@@ -42,16 +42,16 @@ func TestBatcher_entriesStayWithinBounds(t *testing.T) {
 	}
 	b.limits.QueueCommands = 2
 	put(2, 1)
-	if err := b.put(&proposal{command: []byte{1}}); !errors.Is(err, errBusy) {
+	if err := b.enqueue(&proposal{command: []byte{1}}); !errors.Is(err, errBusy) {
 		t.Errorf("put into a full queue: %v, want %v", err, errBusy)
 	}
 }
 
-func TestBatcher_gathersWhileAnEntryIsUnderWay(t *testing.T) {
+func TestBatcher_accumulatesWhileAnEntryIsInFlight(t *testing.T) {
 	tests := map[string]struct {
-		underWay     int64
-		waiting, big int // commands, and how many bytes they have together
-		want         bool
+		inFlight      int64
+		waiting, size int // commands, and how many bytes they have together
+		want          bool
 	}{
 		"idle":                              {0, 1, 10, true},
 		"one under way":                     {1, 100, 1000, false},
@@ -61,10 +61,10 @@ func TestBatcher_gathersWhileAnEntryIsUnderWay(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			b := &batcher{queue: make([]*proposal, test.waiting), bytes: test.big}
-			b.underWay.Store(test.underWay)
-			if may := b.mayPropose(); may != test.want {
-				t.Errorf("%v", may)
+			b := &batcher{queue: make([]*proposal, test.waiting), bytes: test.size}
+			b.inFlight.Store(test.inFlight)
+			if got := b.canPropose(); got != test.want {
+				t.Errorf("%v", got)
 			}
 		})
 	}
@@ -73,22 +73,22 @@ func TestBatcher_gathersWhileAnEntryIsUnderWay(t *testing.T) {
 // A leader whose clock is behind its predecessor's still stamps later times.
 func TestBatcher_timeNeverGoesBack(t *testing.T) {
 	clock := time.UnixMicro(1_000)
-	stamped := directory.Time(5_000)
-	b := &batcher{now: func() time.Time { return clock }, stamped: func() directory.Time { return stamped }}
-	first, second := b.stamp(), b.stamp()
+	applied := directory.Time(5_000)
+	b := &batcher{now: func() time.Time { return clock }, appliedTime: func() directory.Time { return applied }}
+	first, second := b.assignTimestamp(), b.assignTimestamp()
 	if first != 5_001 || second != 5_002 {
 		t.Errorf("stamps %d and %d, want 5001 and 5002", first, second)
 	}
 	clock = time.UnixMicro(9_000)
-	if third := b.stamp(); third != 9_000 {
+	if third := b.assignTimestamp(); third != 9_000 {
 		t.Errorf("stamp %d, want the clock's 9000", third)
 	}
 }
 
-func TestLagging(t *testing.T) {
+func TestCheckApplyLag_rejectsWritesAboveLimit(t *testing.T) {
 	tests := []struct {
-		commit, applied, settled uint64
-		refused                  bool
+		commit, applied, barrierIndex uint64
+		rejected                      bool
 	}{
 		{0, 0, 0, false},
 		{5_000, 0, 0, false},
@@ -98,30 +98,30 @@ func TestLagging(t *testing.T) {
 		{90_000, 10, 89_999, false}, // nothing but barriers since a snapshot was restored
 	}
 	for _, test := range tests {
-		err := lagging(test.commit, test.applied, test.settled)
-		if refused := directory.KindOf(err) == directory.KindUnavailable; refused != test.refused {
-			t.Errorf("commit %d, applied %d, settled %d: %v", test.commit, test.applied, test.settled, err)
+		err := checkApplyLag(test.commit, test.applied, test.barrierIndex)
+		if rejected := directory.KindOf(err) == directory.KindUnavailable; rejected != test.rejected {
+			t.Errorf("commit %d, applied %d, settled %d: %v", test.commit, test.applied, test.barrierIndex, err)
 		}
 	}
 }
 
 func FuzzAnswers(f *testing.F) {
 	index := readIndex{term: 3, seq: 9, at: 77, voters: []string{"a-1@h:1", "b-2@h:2"}}
-	w := wire.NewWriter([]byte{byte(verdictDone)})
+	w := wire.NewWriter([]byte{byte(statusOK)})
 	index.encode(w)
 	f.Add(w.Bytes())
 	f.Add(encodeFailure(errNotLeader))
 	f.Fuzz(func(_ *testing.T, raw []byte) {
-		r, err := openAnswer(raw)
+		r, err := decodeResponse(raw)
 		if err != nil {
 			return
 		}
 		_, _ = decodeReadIndex(r)
-		_, _ = decodeIntroduction(r)
+		_, _ = decodeHelloResponse(r)
 	})
 }
 
-func TestVerdict_crossesTheLink(t *testing.T) {
+func TestEncodeFailure_roundTrip(t *testing.T) {
 	tests := []struct {
 		err  error
 		want error
@@ -130,11 +130,11 @@ func TestVerdict_crossesTheLink(t *testing.T) {
 		{errNotLeader, errNotLeader, directory.KindInternal},
 		{errUnknown, errUnknown, directory.KindInternal},
 		{errBusy, nil, directory.KindUnavailable},
-		{unavailable(storage.ErrLow, "the leader's disk cannot take writes now"), nil, directory.KindUnavailable},
+		{unavailableError(storage.ErrLowSpace, "the leader's disk cannot take writes now"), nil, directory.KindUnavailable},
 		{errors.New("no such thing"), nil, directory.KindInternal},
 	}
 	for _, test := range tests {
-		_, err := openAnswer(encodeFailure(test.err))
+		_, err := decodeResponse(encodeFailure(test.err))
 		if test.want != nil && !errors.Is(err, test.want) {
 			t.Errorf("%v arrives as %v", test.err, err)
 		}
@@ -145,7 +145,7 @@ func TestVerdict_crossesTheLink(t *testing.T) {
 }
 
 // The founders are a function of the configuration: whichever node answers, no two sets of nodes can found two clusters.
-func TestMembership_founders(t *testing.T) {
+func TestMembership_allNodesChooseTheSameFounders(t *testing.T) {
 	seeds := []string{"c:1", "a:1", "e:1", "b:1", "d:1"}
 	want := []string{"a:1", "b:1", "c:1"}
 	for _, self := range seeds {
@@ -157,19 +157,19 @@ func TestMembership_founders(t *testing.T) {
 }
 
 // A majority is of the leader's voters; without any there is none.
-func TestReads_pollWithoutVoters(t *testing.T) {
-	r := &reads{self: peer.Address{ID: "a-1", Host: "h:1"}}
+func TestVerifyQuorum_failsWithoutVoters(t *testing.T) {
+	r := &readConfirmer{self: peer.Address{ID: "a-1", Host: "h:1"}}
 	from := &leader{address: peer.Address{ID: "b-1", Host: "h:2"}}
-	if err := r.poll(context.Background(), from, readIndex{voters: []string{"b-1@h:2"}}); err != nil {
+	if err := r.verifyQuorum(context.Background(), from, readIndex{voters: []string{"b-1@h:2"}}); err != nil {
 		t.Errorf("the only voter leads and has answered: %v", err)
 	}
-	if err := r.poll(context.Background(), from, readIndex{}); err == nil {
+	if err := r.verifyQuorum(context.Background(), from, readIndex{}); err == nil {
 		t.Error("confirmed by nobody")
 	}
 }
 
 // raft's own read check may count an acknowledgement that was sent before the read began; nothing here may use it.
-func TestNoVerifyLeader(t *testing.T) {
+func TestVerifyLeader_isNotUsed(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)

@@ -30,15 +30,15 @@ func (n *Node) Keep(ctx context.Context, id, actor string) error {
 	if i < 0 {
 		return directory.Errorf(directory.KindNotFound, "", "there is no member %q", id)
 	}
-	switch kept := members[i]; {
-	case n.divergence.excluded():
-		return unavailable(nil, "%s; send the request to another node", errExcluded)
-	case kept.State != directory.MemberUp:
-		return directory.Errorf(directory.KindConflict, "", "%s does not respond", kept.Node)
-	case kept.Divergence == directory.DivergenceExcluded:
-		return directory.Errorf(directory.KindConflict, "", "%s is excluded, because a majority of the voters has other data", kept.Node)
-	case kept.Divergence == directory.DivergenceNone:
-		return directory.Errorf(directory.KindConflict, "", "there is nothing to decide: %s knows of no difference that lacks a majority", kept.Node)
+	switch member := members[i]; {
+	case n.divergence.isExcluded():
+		return unavailableError(nil, "%s; send the request to another node", errExcluded)
+	case member.State != directory.MemberUp:
+		return directory.Errorf(directory.KindConflict, "", "%s does not respond", member.Node)
+	case member.Divergence == directory.DivergenceExcluded:
+		return directory.Errorf(directory.KindConflict, "", "%s is excluded, because a majority of the voters has other data", member.Node)
+	case member.Divergence == directory.DivergenceNone:
+		return directory.Errorf(directory.KindConflict, "", "there is nothing to decide: %s knows of no difference that lacks a majority", member.Node)
 	}
 	id = members[i].ID
 	if err := n.HandOver(ctx, id); err != nil {
@@ -47,23 +47,23 @@ func (n *Node) Keep(ctx context.Context, id, actor string) error {
 	var w wire.Writer
 	w.Text(id)
 	w.Text(actor)
-	_, err := n.onLeader(ctx, func(ctx context.Context) error { return n.prevail(ctx, id, actor) }, callKeep, w.Bytes())
+	_, err := n.runOnLeader(ctx, func(ctx context.Context) error { return n.resolveDivergence(ctx, id, actor) }, callKeep, w.Bytes())
 	return err
 }
 
-// keep serves callKeep.
-func (s *session) keep(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
+// handleKeep serves callKeep.
+func (s *session) handleKeep(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	id, actor := r.Text(), r.Text()
 	if err := r.Err(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, changePatience)
+	ctx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 	defer cancel()
-	return s.node.prevail(ctx, id, actor)
+	return s.node.resolveDivergence(ctx, id, actor)
 }
 
-// prevail demotes voters until a majority has this node's data. The node must be the leader and have the given id.
-func (n *Node) prevail(ctx context.Context, id, actor string) error {
+// resolveDivergence demotes voters until a majority has this node's data. The node must be the leader and have the given id.
+func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	if n.raft.State() != raft.Leader || id != string(n.self.ID) {
 		return errNotLeader
 	}
@@ -71,19 +71,19 @@ func (n *Node) prevail(ctx context.Context, id, actor string) error {
 	case n.keeping <- struct{}{}: // Two runs would each demote by a poll that the other has outdated.
 		defer func() { <-n.keeping }()
 	case <-ctx.Done():
-		return unavailable(ctx.Err(), "another request to keep this node is still running")
+		return unavailableError(ctx.Err(), "another request to keep this node is still running")
 	}
 	s := subjectState
-	if n.divergence.disputed() {
+	if n.divergence.isDisputed() {
 		s = subjectEntries
 	}
-	if n.divergence.splitAt(s).Load() == 0 {
+	if n.divergence.splitIndex(s).Load() == 0 {
 		return nil // An earlier request has done it.
 	}
 	// A voter that starts to copy the log now may end the dispute even if this request fails.
 	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
-	for caughtUpBy := time.Now().Add(catchUpTimeout); n.divergence.splitAt(s).Load() != 0; {
-		if err := n.demoteNext(ctx, s, caughtUpBy); err != nil {
+	for catchUpDeadline := time.Now().Add(catchUpTimeout); n.divergence.splitIndex(s).Load() != 0; {
+		if err := n.demoteNext(ctx, s, catchUpDeadline); err != nil {
 			return err
 		}
 	}
@@ -126,10 +126,10 @@ func (n *Node) dropLog(ctx context.Context) error {
 }
 
 // demoteNext takes one step: it waits for a node, demotes a voter, or ends the dispute if this node has a majority.
-func (n *Node) demoteNext(ctx context.Context, s subject, caughtUpBy time.Time) error {
-	own, ok := n.arguable(s)
-	if term, _ := n.leadership.term(); term == 0 || !ok {
-		return waitFor(ctx, n.identity.Node)
+func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.Time) error {
+	own, ok := n.pollCheckpoint(s)
+	if term, _ := n.leadership.establishedTerm(); term == 0 || !ok {
+		return waitForCatchUp(ctx, n.identity.Node)
 	}
 	poll := n.pollMembers(ctx, s, own, n.members.voters(), nil)
 	switch poll.Verdict() {
@@ -141,34 +141,34 @@ func (n *Node) demoteNext(ctx context.Context, s subject, caughtUpBy time.Time) 
 	}
 	members := n.participants(ctx)
 	if ctx.Err() != nil { // The voters are silent because the request has ended.
-		return unavailable(ctx.Err(), "the voters could not be changed in time; try again")
+		return unavailableError(ctx.Err(), "the voters could not be changed in time; try again")
 	}
 	var down []string
 	for _, member := range members {
 		switch {
-		case !slices.Contains(poll.Silent(), member.ID):
+		case !slices.Contains(poll.SilentVoters(), member.ID):
 		case s == subjectState:
 			// It would get its vote back without being compared, and could outvote this node later.
 			return directory.Errorf(directory.KindConflict, "", "%s has not been compared yet: if it is running, try again in a minute; "+
 				"otherwise start it, or remove it", member.Node)
 		case member.State != directory.MemberUp:
 			down = append(down, member.ID)
-		case !poll.CanDemote() || time.Now().Before(caughtUpBy):
-			return waitFor(ctx, member.Node) // It is copying this node's log, and the majority may need it.
+		case !poll.CanDemote() || time.Now().Before(catchUpDeadline):
+			return waitForCatchUp(ctx, member.Node) // It is copying this node's log, and the majority may need it.
 		}
 	}
 	demoted := raft.ServerID(poll.NextDemotion(down))
 	if err := await(ctx, n.raft.DemoteVoter(demoted, 0, 0)); err != nil {
-		return unavailable(err, "%s could not be demoted; try again", peer.NodeName(demoted))
+		return unavailableError(err, "%s could not be demoted; try again", peer.NodeName(demoted))
 	}
 	n.logger.Warn("demoted a voter that does not confirm this node's data", "member", peer.NodeName(demoted))
 	return nil
 }
 
-// waitFor pauses while a node catches up, and fails if the request ends first.
-func waitFor(ctx context.Context, node string) error {
+// waitForCatchUp pauses while a node catches up, and fails if the request ends first.
+func waitForCatchUp(ctx context.Context, node string) error {
 	if err := pause.For(ctx, disputeInterval); err != nil {
-		return unavailable(err, "%s has not caught up yet; try again", node)
+		return unavailableError(err, "%s has not caught up yet; try again", node)
 	}
 	return nil
 }

@@ -21,29 +21,29 @@ type leader struct {
 	changed chan struct{}
 }
 
-func (l *leader) known() bool { return l.address.ID != "" }
+func (l *leader) isKnown() bool { return l.address.ID != "" }
 
 // Between two tries with the same leader: its connection broke, or it is trying to hand over.
 const (
-	minRetryPause = 5 * time.Millisecond
-	maxRetryPause = 200 * time.Millisecond
+	minRetryDelay = 5 * time.Millisecond
+	maxRetryDelay = 200 * time.Millisecond
 )
 
-// settle waits for another leader or, while there is one, for a pause that grows with each try. The error says that ctx
+// waitBeforeRetry waits for another leader or, while there is one, for a pause that grows with each try. The error says that ctx
 // ended or the node stopped.
-func (l *leader) settle(ctx context.Context, stopped <-chan struct{}, backoff *time.Duration) error {
-	var again <-chan time.Time
-	if l.known() {
+func (l *leader) waitBeforeRetry(ctx context.Context, stopped <-chan struct{}, backoff *time.Duration) error {
+	var retry <-chan time.Time
+	if l.isKnown() {
 		timer := time.NewTimer(*backoff)
 		defer timer.Stop()
-		again = timer.C
-		*backoff = min(*backoff*2, maxRetryPause)
+		retry = timer.C
+		*backoff = min(*backoff*2, maxRetryDelay)
 	}
 	select {
 	case <-l.changed:
-		*backoff = minRetryPause
+		*backoff = minRetryDelay
 		return nil
-	case <-again:
+	case <-retry:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
@@ -67,9 +67,9 @@ type leadership struct {
 	// established is the term in which this node leads and has committed and applied an entry of its own; 0 when it does
 	// not. It may be cleared late: term compares it with raft's own term. Written under mu.
 	established atomic.Uint64
-	// settled is an index that was applied when this node was last established.
-	settled atomic.Uint64
-	current atomic.Pointer[leader]
+	// barrierIndex is an index that was applied when this node was last established.
+	barrierIndex atomic.Uint64
+	current      atomic.Pointer[leader]
 
 	mu      sync.Mutex
 	changes chan struct{} // closed and replaced when established changes; guarded by mu
@@ -103,11 +103,11 @@ func (l *leadership) run(ctx context.Context, notify <-chan bool) {
 			return
 		case <-observations:
 			l.refresh()
-		case leads := <-notify:
+		case isLeader := <-notify:
 			endTerm()
 			l.refresh()
 			l.setEstablished(ctx, 0)
-			if !leads {
+			if !isLeader {
 				l.logger.Info("leadership lost")
 				continue
 			}
@@ -133,7 +133,7 @@ func (l *leadership) refresh() {
 	if old.address == next.address {
 		return
 	}
-	if next.known() {
+	if next.isKnown() {
 		l.metrics.leaderChanges.Inc()
 	}
 	l.current.Store(next)
@@ -145,10 +145,10 @@ func (l *leadership) refresh() {
 func (l *leadership) establish(ctx context.Context) {
 	for ctx.Err() == nil {
 		term, last := l.raft.CurrentTerm(), l.raft.LastIndex()
-		err := l.barrier(ctx)
+		err := l.commitBarrier(ctx)
 		l.transfers.Observe(err, term)
 		if err == nil && l.raft.State() == raft.Leader && l.raft.CurrentTerm() == term {
-			l.settled.Store(last)
+			l.barrierIndex.Store(last)
 			l.setEstablished(ctx, term)
 			return
 		}
@@ -163,9 +163,9 @@ func (l *leadership) establish(ctx context.Context) {
 	}
 }
 
-// barrier returns once an entry of this term is applied. With a running checksum, that entry is a marker: nodes can then compare
+// commitBarrier returns once an entry of this term is applied. With a running checksum, that entry is a marker: nodes can then compare
 // past the point where leadership changed, even if nothing more is written.
-func (l *leadership) barrier(ctx context.Context) error {
+func (l *leadership) commitBarrier(ctx context.Context) error {
 	if !l.hasChecksum() {
 		// The entries before the barrier may raise the level.
 		if err := await(ctx, l.raft.Barrier(0)); err != nil || !l.hasChecksum() {
@@ -186,14 +186,14 @@ func (l *leadership) setEstablished(ctx context.Context, term uint64) {
 	l.changes = make(chan struct{})
 }
 
-// term returns the term in which this node may answer for reads now, or 0 and a channel that closes when to ask again.
-func (l *leadership) term() (uint64, <-chan struct{}) {
+// establishedTerm returns the term in which this node may answer for reads now, or 0 and a channel that closes when to ask again.
+func (l *leadership) establishedTerm() (uint64, <-chan struct{}) {
 	l.mu.Lock()
-	again := l.changes
+	changed := l.changes
 	l.mu.Unlock()
 	term := l.established.Load()
 	if term == 0 || l.raft.State() != raft.Leader || l.raft.CurrentTerm() != term {
-		return 0, again
+		return 0, changed
 	}
 	return term, nil
 }

@@ -9,13 +9,13 @@ import (
 	"domicile/fsm/command"
 )
 
-// levelPause is between two looks at the ledger's level.
-const levelPause = 100 * time.Millisecond
+// levelInterval is between two looks at the ledger's level.
+const levelInterval = 100 * time.Millisecond
 
-// keepLevel raises the ledger's level, while this node leads, as far as every member supports it. A member that does not
+// raiseLevelLoop raises the ledger's level, while this node leads, as far as every member supports it. A member that does not
 // answer counts as one that supports nothing new: it may come back as it was.
-func (n *Node) keepLevel(ctx context.Context) {
-	ticker := time.NewTicker(levelPause)
+func (n *Node) raiseLevelLoop(ctx context.Context) {
+	ticker := time.NewTicker(levelInterval)
 	defer ticker.Stop()
 	blocked := ""
 	for {
@@ -24,15 +24,15 @@ func (n *Node) keepLevel(ctx context.Context) {
 			return
 		case <-ticker.C:
 		}
-		present := n.fsm.View().Level()
-		if present >= command.MaxLevel {
+		current := n.fsm.View().Level()
+		if current >= command.MaxLevel {
 			return // a level never falls
 		}
-		if term, _ := n.leadership.term(); term == 0 {
+		if term, _ := n.leadership.establishedTerm(); term == 0 {
 			continue
 		}
-		level, laggard := n.supported(ctx)
-		if level <= present {
+		level, laggard := n.supportedLevel(ctx)
+		if level <= current {
 			if laggard != blocked {
 				n.logger.Info("newer behaviour waits until every member supports it", "level", command.MaxLevel, "waiting_for", laggard)
 			}
@@ -44,15 +44,15 @@ func (n *Node) keepLevel(ctx context.Context) {
 	}
 }
 
-// supported returns the highest level that every member can apply, and the name of a member that keeps it from being this
+// supportedLevel returns the highest level that every member can apply, and the name of a member that keeps it from being this
 // binary's.
-func (n *Node) supported(ctx context.Context) (level uint64, laggard string) {
+func (n *Node) supportedLevel(ctx context.Context) (level uint64, laggard string) {
 	level = command.MaxLevel
 	for _, server := range n.members.servers() {
 		if server.ID == n.self.ID {
 			continue
 		}
-		p, err := n.members.progress(ctx, peer.ParseAddress(server.Address))
+		p, err := n.members.fetchProgress(ctx, peer.ParseAddress(server.Address))
 		if err != nil {
 			return 0, peer.NodeName(server.ID)
 		}
@@ -69,11 +69,11 @@ func (n *Node) awaitLevel(ctx context.Context, level uint64) error {
 	for n.fsm.View().Level() < level {
 		select {
 		case <-ctx.Done():
-			return unavailable(fmt.Errorf("level %d is not in force", level),
+			return unavailableError(fmt.Errorf("level %d is not in force", level),
 				"this region is being upgraded: what the request needs comes once every node runs the new release")
 		case <-n.stopped:
-			return unavailable(errDraining, "this node is shutting down")
-		case <-time.After(levelPause / 4):
+			return unavailableError(errDraining, "this node is shutting down")
+		case <-time.After(levelInterval / 4):
 		}
 	}
 	return nil

@@ -26,20 +26,20 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 
 	// A later release would find this ledger: one node away, it must not raise anything. The same rule is asked directly,
 	// because this binary knows no higher level.
-	leader, away := c.Leader(), c.Followers()[0]
-	c.Kill(away)
-	if level, laggard := c.Node(leader).Supported(t.Context()); level >= command.MaxLevel || laggard != c.Name(away) {
-		t.Errorf("with %s down level %d is supported, held up by %q", c.Name(away), level, laggard)
+	leader, down := c.Leader(), c.Followers()[0]
+	c.Kill(down)
+	if level, laggard := c.Node(leader).SupportedLevel(t.Context()); level >= command.MaxLevel || laggard != c.Name(down) {
+		t.Errorf("with %s down level %d is supported, held up by %q", c.Name(down), level, laggard)
 	}
-	c.Start(away)
+	c.Start(down)
 	clustertest.Eventually(t, "it is back", func() bool {
-		level, _ := c.Node(c.Leader()).Supported(t.Context())
+		level, _ := c.Node(c.Leader()).SupportedLevel(t.Context())
 		return level == command.MaxLevel
 	}, nil)
 }
 
 // What needs a level that is not in force waits, and is refused in time.
-func TestLevel_holdsCommandsBack(t *testing.T) {
+func TestLevel_commandsWaitForTheirLevel(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)

@@ -60,8 +60,8 @@ func (n *Node) gauges() []prometheus.Collector {
 	gauge := func(name, help string, read func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "domicile_cluster_" + name, Help: help}, read)
 	}
-	truth := func(is bool) float64 {
-		if is {
+	boolToFloat := func(b bool) float64 {
+		if b {
 			return 1
 		}
 		return 0
@@ -70,34 +70,34 @@ func (n *Node) gauges() []prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "domicile_cluster_divergence", ConstLabels: prometheus.Labels{"state": string(state)},
 			Help: "1 while this node's data differs from that of others: it is excluded, or no version has a majority.",
-		}, func() float64 { return truth(n.divergence.state() == state) })
+		}, func() float64 { return boolToFloat(n.divergence.state() == state) })
 	}
 	return []prometheus.Collector{
 		divergence(directory.DivergenceExcluded), divergence(directory.DivergenceDisputed), divergence(directory.DivergenceMismatched),
 		gauge("compared_timestamp_seconds", "When all members in service last had the same full state; 0: not since this node started.", func() float64 {
-			return float64(max(0, n.comparisons.status().equal.Unix()))
+			return float64(max(0, n.comparisons.status().lastMatch.Unix()))
 		}),
-		gauge("is_leader", "1 on the leader.", func() float64 { return truth(n.raft.State() == raft.Leader) }),
-		gauge("has_leader", "1 while a leader is known.", func() float64 { return truth(n.leadership.current.Load().known()) }),
-		gauge("ready", "1 while the node should get requests.", func() float64 { return truth(n.Ready() == nil) }),
-		gauge("quiet", "1 while the region, which was restored, sends no mails and calls nobody: domicile quiet end.", func() float64 { return truth(n.Quiet()) }),
+		gauge("is_leader", "1 on the leader.", func() float64 { return boolToFloat(n.raft.State() == raft.Leader) }),
+		gauge("has_leader", "1 while a leader is known.", func() float64 { return boolToFloat(n.leadership.current.Load().isKnown()) }),
+		gauge("ready", "1 while the node should get requests.", func() float64 { return boolToFloat(n.Ready() == nil) }),
+		gauge("quiet", "1 while the region, which was restored, sends no mails and calls nobody: domicile quiet end.", func() float64 { return boolToFloat(n.Quiet()) }),
 		gauge("term", "The node's raft term.", func() float64 { return float64(n.raft.CurrentTerm()) }),
 		gauge("commit_index", "Newest log entry known to be committed.", func() float64 { return float64(n.raft.CommitIndex()) }),
 		gauge("applied_index", "Newest command entry in the state.", func() float64 { return float64(n.fsm.Index()) }),
 		gauge("seq", "Newest command in the state.", func() float64 { return float64(n.fsm.View().Seq()) }),
 		gauge("organizations", "Organizations in the ledger.", func() float64 { return float64(n.fsm.View().OrganizationCount()) }),
-		gauge("frozen_organizations", "Organizations that take no writes because they are being moved.", func() float64 { return float64(n.fsm.View().Frozen()) }),
-		gauge("sessions", "Open sessions in the ledger, expired ones that wait for the sweep included.", func() float64 { return float64(n.fsm.View().Sessions()) }),
+		gauge("frozen_organizations", "Organizations that take no writes because they are being moved.", func() float64 { return float64(n.fsm.View().FrozenCount()) }),
+		gauge("sessions", "Open sessions in the ledger, expired ones that wait for the sweep included.", func() float64 { return float64(n.fsm.View().SessionCount()) }),
 		gauge("last_backup_timestamp_seconds", "When the newest backup that was sent whole began, over whichever node; 0: there was none.", func() float64 {
 			return float64(n.fsm.View().Backup().At) / 1e6
 		}),
 		gauge("log_bytes", "Bytes of log that no snapshot covers.", func() float64 { return float64(n.storage.LogBytes()) }),
-		gauge("queue_commands", "Commands that the leader has taken on and not answered.", func() float64 { return float64(n.batcher.open.Load()) }),
+		gauge("queue_commands", "Commands that the leader has taken on and not answered.", func() float64 { return float64(n.batcher.pending.Load()) }),
 		gauge("last_confirmed_seconds", "Age of the newest confirmation that the state reflects; over a year: never.", func() float64 { return n.reads.age().Seconds() }),
-		gauge("voters", "Members with a vote.", func() float64 { return float64(n.count(raft.Voter)) }),
-		gauge("nonvoters", "Members without a vote.", func() float64 { return float64(n.count(raft.Nonvoter)) }),
+		gauge("voters", "Members with a vote.", func() float64 { return float64(n.countServers(raft.Voter)) }),
+		gauge("nonvoters", "Members without a vote.", func() float64 { return float64(n.countServers(raft.Nonvoter)) }),
 		gauge("clock_offset_seconds", "How far the ledger's time is ahead of this node's clock.", func() float64 {
-			return n.offset().Seconds()
+			return n.ledgerClockOffset().Seconds()
 		}),
 		gauge("certificate_expiry_timestamp_seconds", "When the node's certificate expires.", func() float64 {
 			_ = n.config.Credentials.Refresh() // else the present one counts on
@@ -106,7 +106,7 @@ func (n *Node) gauges() []prometheus.Collector {
 	}
 }
 
-func (n *Node) count(suffrage raft.ServerSuffrage) int {
+func (n *Node) countServers(suffrage raft.ServerSuffrage) int {
 	count := 0
 	for _, server := range n.members.servers() {
 		if server.Suffrage == suffrage {
@@ -116,7 +116,7 @@ func (n *Node) count(suffrage raft.ServerSuffrage) int {
 	return count
 }
 
-func (m *metrics) proposed(took time.Duration, err error) {
+func (m *metrics) observeProposal(took time.Duration, err error) {
 	outcome := "done"
 	if err != nil {
 		outcome = directory.KindOf(err).String()

@@ -8,8 +8,8 @@ import (
 	"domicile/cluster"
 )
 
-// counter reads one of a node's counters or gauges.
-func counter(t *testing.T, node *cluster.Node, name string) float64 {
+// metricValue reads one of a node's counters or gauges.
+func metricValue(t *testing.T, node *cluster.Node, name string) float64 {
 	t.Helper()
 	registry := prometheus.NewPedanticRegistry()
 	for _, collector := range node.Metrics() {

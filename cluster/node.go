@@ -44,17 +44,17 @@ type Node struct {
 	storage    *storage.Storage
 	fsm        *fsm.FSM
 	link       *peer.Link
-	callers    *peer.Callers
+	callers    *peer.Client
 	raft       *raft.Raft
 	transport  *transport
 	leadership *leadership
 	batcher    *batcher
-	reads      *reads
-	watch      *watch
+	reads      *readConfirmer
+	watch      *crashWatch
 	members    *membership
-	guard      *guard
+	monitor    *monitor
 	confirmed  confirmations
-	applied    applied
+	applied    appliedTracker
 	readiness  readiness
 
 	divergence  divergence
@@ -64,7 +64,7 @@ type Node struct {
 	intercept func(raftfix.Network) raftfix.Network // set by tests, to delay single requests
 
 	proposals   gate
-	installing  installing
+	installing  installCounter
 	backlog     backlog
 	clockOffset atomic.Int64 // microseconds that the ledger's time is ahead of this node's clock
 	clockWarned atomic.Int64 // when the log said so last, unix nanoseconds
@@ -101,7 +101,7 @@ func New(config Config) (*Node, error) {
 		backlog:  backlog{stopped: stopped},
 		notify:   make(chan bool, 16),
 
-		divergence:  divergence{suspects: make(chan struct{}, 1)},
+		divergence:  divergence{pollRequests: make(chan struct{}, 1)},
 		comparisons: comparisons{release: release.Version(), requests: make(chan comparisonRequest, 1)},
 		keeping:     make(chan struct{}, 1),
 	}, nil
@@ -149,13 +149,13 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	n.metrics = newMetrics(n)
 	n.link = peer.NewLink(peer.Config{
 		Self: n.self, Credentials: config.Credentials, Listener: listener, Dial: config.Dial, Resolve: config.Resolve,
-		Logger: n.logger, Refused: n.metrics.refusedPeers.Inc, Bar: n.bar,
+		Logger: n.logger, OnReject: n.metrics.refusedPeers.Inc, CheckBlocked: n.rejectRemovedPeer,
 	})
 	n.fsm = fsm.New(state.Identity{Region: n.identity.Region, Cluster: n.identity.Cluster}, n.onHalt)
 	n.storage, err = storage.Open(storage.Config{
 		Reseal: true,
 		Dir:    config.DataDir, Keyring: config.Keyring, Identity: n.identity, OnStall: n.onStall, Stall: config.Timing.DiskStall,
-		Restore:   func(in io.Reader) error { return n.memory().Restore(io.NopCloser(in)) },
+		Restore:   func(in io.Reader) error { return n.instrumentedFSM().Restore(io.NopCloser(in)) },
 		OnFailure: n.onDiskFailure, Logger: n.logger, Settings: settings,
 	})
 	if err != nil {
@@ -177,28 +177,28 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	if err := n.startRaft(); err != nil {
 		return err
 	}
-	if n.divergence.excluded() {
-		n.standAside()
+	if n.divergence.isExcluded() {
+		n.stopAfterExclusion()
 	}
-	n.assemble(joining)
+	n.initComponents(joining)
 	n.run()
 	return nil
 }
 
-// memory is the state machine with what the node wants to know of it.
-func (n *Node) memory() weighedFSM {
-	return weighedFSM{restoringFSM{FSM: n.fsm, installing: &n.installing}, &n.backlog}
+// instrumentedFSM is the state machine with what the node wants to know of it.
+func (n *Node) instrumentedFSM() timedFSM {
+	return timedFSM{restoringFSM{FSM: n.fsm, installing: &n.installing}, &n.backlog}
 }
 
 func (n *Node) startRaft() error {
 	n.transport = newTransport(n)
-	memory := recordingFSM{toldFSM{weighedFSM: n.memory(), hush: n.transport.hush, starts: n.transport.starts}, n}
+	stateMachine := recordingFSM{notifyingFSM{timedFSM: n.instrumentedFSM(), idle: n.transport.idle, sender: n.transport.sender}, n}
 	guarded := n.transport.GuardConfigurations(n.storage.Logs, func(err error) { n.onDiskFailure(storage.OpStoreLogs, err) })
-	logs := aheadLog{LogStore: toldLog{LogStore: guarded, hush: n.transport.hush}, starts: n.transport.starts}
+	logs := earlySendLog{LogStore: notifyingLog{LogStore: guarded, idle: n.transport.idle}, sender: n.transport.sender}
 	snapshots := receivingSnapshots{SnapshotStore: indexedSnapshots{n.storage.Snapshots}, installing: &n.installing}
 	votes := n.transport.ObserveVotes(raftfix.OrderVotes(n.storage.Stable))
 	var err error
-	n.raft, err = raft.NewRaft(n.raftConfig(), memory, logs, votes, snapshots, n.transport)
+	n.raft, err = raft.NewRaft(n.raftConfig(), stateMachine, logs, votes, snapshots, n.transport)
 	if err != nil {
 		return fmt.Errorf("start raft: %w", err)
 	}
@@ -228,49 +228,49 @@ func (n *Node) raftConfig() *raft.Config {
 	config.NoLegacyTelemetry = true
 	config.NoSnapshotRestoreOnStart = true // storage did
 	config.NotifyCh = n.notify
-	config.Logger = hclogger(n.logger)
+	config.Logger = newRaftLogger(n.logger)
 	// RestoreCommittedLogs stays off: it hangs NewRaft when more than 8,192 entries follow the snapshot.
 	return config
 }
 
-// assemble makes the parts that stand on raft.
-func (n *Node) assemble(joining bool) {
+// initComponents makes the parts that stand on raft.
+func (n *Node) initComponents(joining bool) {
 	timing := n.config.Timing
-	n.callers = peer.NewCallers(n.link)
+	n.callers = peer.NewClient(n.link)
 	n.leadership = newLeadership(n.self, n.logger, n.metrics)
 	n.leadership.raft, n.leadership.transfers = n.raft, n.watchTransfers(maxBarrierRejection)
 	n.leadership.hasChecksum = n.hasChecksum
 	n.batcher = &batcher{
 		raft: n.raft, identity: n.identity, limits: n.config.Limits, now: n.config.Now,
-		stamped:   func() directory.Time { return n.fsm.View().At() },
-		refuse:    n.refuseWrites,
-		transfers: n.watchTransfers(maxWriteRejection),
-		logger:    n.logger, metrics: n.metrics,
+		appliedTime:   func() directory.Time { return n.fsm.View().At() },
+		checkWritable: n.checkWritable,
+		transfers:     n.watchTransfers(maxWriteRejection),
+		logger:        n.logger, metrics: n.metrics,
 		wake: make(chan struct{}, 1),
 	}
-	n.reads = &reads{
+	n.reads = &readConfirmer{
 		raft: n.raft, fsm: n.fsm, self: n.self, leadership: n.leadership, callers: n.callers,
-		underWay: func() bool { return n.batcher.open.Load() > 0 }, onRead: n.transport.starts.read, ledgerTime: n.batcher.time,
+		hasPending: func() bool { return n.batcher.pending.Load() > 0 }, onRead: n.transport.sender.recordRead, ledgerTime: n.batcher.ledgerTime,
 		checkpoint: n.checkpoint,
 		onTime: func(at directory.Time) {
 			n.clockOffset.Store(int64(at) - n.config.Now().UnixMicro())
-			n.warnOfClock()
+			n.warnOnClockSkew()
 		},
-		wait: timing.ReadWait, stopped: n.stopped, metrics: n.metrics, born: time.Now(),
+		timeout: timing.ReadWait, stopped: n.stopped, metrics: n.metrics, started: time.Now(),
 	}
-	n.watch = &watch{
+	n.watch = &crashWatch{
 		raft: n.raft, transport: n.transport, link: n.link, callers: n.callers, leadership: n.leadership,
 		self: n.self, logger: n.logger, metrics: n.metrics, watchers: make(map[peer.Conn]struct{}),
 	}
 	n.members = &membership{
 		config: n.config, identity: n.identity, raft: n.raft, self: n.self, link: n.link, callers: n.callers,
-		contacts: &n.transport.contacts, farewell: n.transport.hush.farewell, stable: n.storage.Stable, leadership: n.leadership, logger: n.logger,
-		removals:   &removals{view: n.fsm.View, propose: n.Propose, said: make(map[string]directory.Time)},
-		disputedAt: n.divergence.disputedAt.Load,
-		steady:     make(map[raft.ServerID]time.Time), listed: make(map[raft.ServerID]raft.ServerAddress),
+		contacts: &n.transport.contacts, beginRemoval: n.transport.idle.beginRemoval, stable: n.storage.Stable, leadership: n.leadership, logger: n.logger,
+		removals:      &removals{view: n.fsm.View, propose: n.Propose, logged: make(map[string]directory.Time)},
+		disputedAt:    n.divergence.disputedAt.Load,
+		caughtUpSince: make(map[raft.ServerID]time.Time), lastAddresses: make(map[raft.ServerID]raft.ServerAddress),
 	}
 	n.members.joining.Store(joining)
-	n.guard = newGuard(n)
+	n.monitor = newMonitor(n)
 }
 
 // run starts the node's goroutines; close waits for them.
@@ -280,50 +280,50 @@ func (n *Node) run() {
 	n.work.Go(func() { n.leadership.run(ctx, n.notify) })
 	n.work.Go(func() { n.batcher.run(ctx) })
 	n.work.Go(func() { n.watch.run(ctx) })
-	n.work.Go(func() { n.watch.begin(ctx) })
-	n.work.Go(func() { n.members.form(ctx) })
-	n.work.Go(func() { n.members.tend(ctx) })
-	n.work.Go(func() { n.keepLevel(ctx) })
+	n.work.Go(func() { n.watch.startFirstElection(ctx) })
+	n.work.Go(func() { n.members.bootstrapOrJoin(ctx) })
+	n.work.Go(func() { n.members.reconcileLoop(ctx) })
+	n.work.Go(func() { n.raiseLevelLoop(ctx) })
 	n.work.Go(func() { n.trackReadiness(ctx) })
-	n.work.Go(func() { n.refresh(ctx) })
+	n.work.Go(func() { n.refreshLoop(ctx) })
 	n.work.Go(func() { n.watchChecksums(ctx) })
 	n.work.Go(func() { n.scheduleComparisons(ctx) })
 	n.work.Go(func() { n.runComparisons(ctx) })
-	n.work.Go(func() { (&quorum{node: n}).run(ctx) })
-	n.guard.run(ctx, &n.work)
-	n.link.Serve(func(from peer.Conn) { n.serveCalls(ctx, from) }, n.watch.hold)
+	n.work.Go(func() { (&quorumMonitor{node: n}).run(ctx) })
+	n.monitor.run(ctx, &n.work)
+	n.link.Serve(func(from peer.Conn) { n.serveCalls(ctx, from) }, n.watch.serveWatcher)
 }
 
 const (
 	// maxClockOffset is tolerated without a warning. Others judge our tokens with about a minute's tolerance, and we judge theirs with five.
-	maxClockOffset    = 5 * time.Second
-	clockWarningPause = time.Minute
+	maxClockOffset       = 5 * time.Second
+	clockWarningInterval = time.Minute
 )
 
-// warnOfClock logs, once a minute, that this node's clock and the leader's differ. A node cannot know which of the two is
+// warnOnClockSkew logs, once a minute, that this node's clock and the leader's differ. A node cannot know which of the two is
 // wrong, so it continues to work.
-func (n *Node) warnOfClock() {
-	offset := n.offset()
+func (n *Node) warnOnClockSkew() {
+	offset := n.ledgerClockOffset()
 	if offset.Abs() <= maxClockOffset {
 		return
 	}
 	now, last := time.Now().UnixNano(), n.clockWarned.Load()
-	if now-last < int64(clockWarningPause) || !n.clockWarned.CompareAndSwap(last, now) {
+	if now-last < int64(clockWarningInterval) || !n.clockWarned.CompareAndSwap(last, now) {
 		return
 	}
 	n.logger.Warn("the clocks of this node and of the leader differ; sign-ins fail on a node whose clock is five minutes off",
 		"offset", offset.Round(time.Millisecond))
 }
 
-// refresh confirms this node's state regularly even without reads, so that it may continue to serve local views.
-func (n *Node) refresh(ctx context.Context) {
-	every := min(500*time.Millisecond, n.config.Timing.Cutoff/4)
-	ticker := time.NewTicker(every)
+// refreshLoop confirms this node's state regularly even without reads, so that it may continue to serve local views.
+func (n *Node) refreshLoop(ctx context.Context) {
+	interval := min(500*time.Millisecond, n.config.Timing.Cutoff/4)
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
-		if n.reads.age() >= every/2 && !n.signedOff.Load() && !n.divergence.excluded() {
-			bounded, cancel := context.WithTimeout(ctx, 2*time.Second)
-			_, _ = n.confirmedView(bounded, 0) // its age tells how it went
+		if n.reads.age() >= interval/2 && !n.signedOff.Load() && !n.divergence.isExcluded() {
+			confirmCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
+			_, _ = n.confirmedView(confirmCtx, 0) // its age tells how it went
 			cancel()
 		}
 		select {
@@ -335,7 +335,7 @@ func (n *Node) refresh(ctx context.Context) {
 }
 
 func (n *Node) onStall(op string, d time.Duration) {
-	n.stall("the disk hangs", "op", op, "running", d)
+	n.failStalled("the disk hangs", "op", op, "running", d)
 }
 
 func (n *Node) onDiskFailure(op string, err error) {
@@ -344,8 +344,8 @@ func (n *Node) onDiskFailure(op string, err error) {
 
 func (n *Node) onHalt(err error) { n.fail(ExitHalted, "the ledger cannot go on", "error", err) }
 
-// stall is fail for what does not go on, and shows where everybody stands.
-func (n *Node) stall(reason string, args ...any) {
+// failStalled is fail for what does not go on, and shows where everybody stands.
+func (n *Node) failStalled(reason string, args ...any) {
 	n.link.Fence()
 	stacks := make([]byte, 256<<10)
 	n.logger.Error("goroutines of the stalled node", "stacks", string(stacks[:runtime.Stack(stacks, true)]))
@@ -363,26 +363,26 @@ func (n *Node) fail(code int, reason string, args ...any) {
 // gate counts who is inside, and can be shut.
 type gate struct {
 	mu     sync.Mutex
-	inside int
-	shut   bool
+	active int
+	closed bool
 	empty  chan struct{} // closed when shut and nobody is inside; nil until shut
 }
 
 func (g *gate) enter() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.shut {
+	if g.closed {
 		return false
 	}
-	g.inside++
+	g.active++
 	return true
 }
 
 func (g *gate) leave() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.inside--
-	if g.shut && g.inside == 0 {
+	g.active--
+	if g.closed && g.active == 0 {
 		close(g.empty)
 	}
 }
@@ -391,12 +391,12 @@ func (g *gate) leave() {
 func (g *gate) close() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.shut {
+	if g.closed {
 		return g.empty
 	}
-	g.shut = true
+	g.closed = true
 	g.empty = make(chan struct{})
-	if g.inside == 0 {
+	if g.active == 0 {
 		close(g.empty)
 	}
 	return g.empty

@@ -20,12 +20,12 @@ import (
 func (n *Node) Remove(ctx context.Context, id, actor string) error {
 	var w wire.Writer
 	w.Text(id)
-	if n.members.removals.level() { // a leader of an older release takes no more
+	if n.members.removals.isSupported() { // a leader of an older release takes no more
 		w.Text(actor)
 	}
-	here := func(ctx context.Context) error { return n.members.remove(ctx, id, actor) }
-	perhaps, err := n.onLeader(ctx, here, callRemove, w.Bytes())
-	if perhaps && directory.KindOf(err) == directory.KindNotFound {
+	local := func(ctx context.Context) error { return n.members.remove(ctx, id, actor) }
+	maybeDone, err := n.runOnLeader(ctx, local, callRemove, w.Bytes())
+	if maybeDone && directory.KindOf(err) == directory.KindNotFound {
 		return nil // an earlier try did it, and its answer was lost
 	}
 	if err != nil {
@@ -40,45 +40,45 @@ func (n *Node) Backup(w io.Writer, view *state.View) error {
 	if err := storage.WriteBackup(w, view, n.config.Keyring.Clone(), n.identity); err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
-	if n.divergence.excluded() { // It happened while the backup was written.
-		return unavailable(nil, "%s", errExcluded)
+	if n.divergence.isExcluded() { // It happened while the backup was written.
+		return unavailableError(nil, "%s", errExcluded)
 	}
 	return nil
 }
 
-// onLeader has the leader do something, here or on another node, and tries again while leadership moves, for as long as a
+// runOnLeader has the leader do something, here or on another node, and tries again while leadership moves, for as long as a
 // change of the configuration may take. perhaps tells that the answer to a try was lost.
-func (n *Node) onLeader(ctx context.Context, here func(context.Context) error, kind peer.Kind, body []byte) (perhaps bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, changePatience)
+func (n *Node) runOnLeader(ctx context.Context, local func(context.Context) error, kind peer.Kind, body []byte) (maybeDone bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 	defer cancel()
-	backoff := minRetryPause
+	backoff := minRetryDelay
 	for {
 		leader := n.leadership.current.Load()
 		err := errNoLeader
 		if leader.self {
-			err = here(ctx)
-		} else if leader.known() {
-			err = n.ask(ctx, leader, kind, body)
+			err = local(ctx)
+		} else if leader.isKnown() {
+			err = n.callLeader(ctx, leader, kind, body)
 		}
 		if err == nil {
-			return perhaps, nil
+			return maybeDone, nil
 		}
-		v := verdictOf(err)
-		if v != verdictRetry && v != verdictUnknown && !errors.Is(err, errNoLeader) {
-			return perhaps, err
+		status := statusForError(err)
+		if status != statusRetry && status != statusUnknown && !errors.Is(err, errNoLeader) {
+			return maybeDone, err
 		}
-		perhaps = perhaps || v == verdictUnknown
-		if waitErr := leader.settle(ctx, n.stopped, &backoff); waitErr != nil {
-			return perhaps, unavailable(errors.Join(waitErr, err), "the region's leader could not do it in time")
+		maybeDone = maybeDone || status == statusUnknown
+		if waitErr := leader.waitBeforeRetry(ctx, n.stopped, &backoff); waitErr != nil {
+			return maybeDone, unavailableError(errors.Join(waitErr, err), "the region's leader could not do it in time")
 		}
 	}
 }
 
-func (n *Node) ask(ctx context.Context, leader *leader, kind peer.Kind, body []byte) error {
-	answer, err := n.callers.Call(ctx, leader.address, nil, kind, body)
+func (n *Node) callLeader(ctx context.Context, leader *leader, kind peer.Kind, body []byte) error {
+	resp, err := n.callers.Call(ctx, leader.address, nil, kind, body)
 	if err != nil {
 		return err
 	}
-	_, err = openAnswer(answer)
+	_, err = decodeResponse(resp)
 	return err
 }

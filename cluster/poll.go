@@ -27,8 +27,8 @@ const (
 	pollWait = pollTimeout - 100*time.Millisecond
 )
 
-// latest returns this node's newest checkpoint of a subject, or the zero value.
-func (n *Node) latest(s subject) agreement.Checkpoint {
+// latestCheckpoint returns this node's newest checkpoint of a subject, or the zero value.
+func (n *Node) latestCheckpoint(s subject) agreement.Checkpoint {
 	if s == subjectEntries {
 		return n.checkpoint()
 	}
@@ -46,7 +46,7 @@ func (n *Node) pollMembers(
 	votes := make(chan agreement.Vote, len(members))
 	for _, member := range members {
 		poll.Votes = append(poll.Votes, agreement.Vote{Voter: string(member.ID)})
-		go func() { votes <- n.requestVote(ctx, s, own, member) }()
+		go func() { votes <- n.requestChecksum(ctx, s, own, member) }()
 	}
 	for range members {
 		vote := <-votes
@@ -63,7 +63,7 @@ func hasMajority(p agreement.Poll) bool {
 	return verdict == agreement.Confirmed || verdict == agreement.Outvoted
 }
 
-func (n *Node) requestVote(ctx context.Context, s subject, own agreement.Checkpoint, member raft.Server) agreement.Vote {
+func (n *Node) requestChecksum(ctx context.Context, s subject, own agreement.Checkpoint, member raft.Server) agreement.Vote {
 	vote := agreement.Vote{Voter: string(member.ID)}
 	if member.ID == n.self.ID {
 		vote.Known, vote.Sum = true, own.Sum
@@ -71,12 +71,12 @@ func (n *Node) requestVote(ctx context.Context, s subject, own agreement.Checkpo
 	}
 	var w wire.Writer
 	w.Uint(uint64(s))
-	checkpointFields(wire.Into(&w), &own)
+	checkpointFields(wire.ForWriter(&w), &own)
 	body, err := n.callers.Call(ctx, peer.ParseAddress(member.Address), nil, callChecksum, w.Bytes())
 	if err != nil {
 		return vote
 	}
-	r, err := openAnswer(body)
+	r, err := decodeResponse(body)
 	if err != nil {
 		return vote
 	}
@@ -91,29 +91,29 @@ func checkpointFields(f wire.Fields, c *agreement.Checkpoint) {
 	f.Fixed(c.Sum[:])
 }
 
-// checksum serves callChecksum. The request has the caller's checksum, which is how a leader that differs finds out.
-func (s *session) checksum(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
-	asked, theirs := subject(r.Uint()), wire.Read(r, checkpointFields)
+// handleChecksum serves callChecksum. The request has the caller's checksum, which is how a leader that differs finds out.
+func (s *session) handleChecksum(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
+	requested, theirs := subject(r.Uint()), wire.Read(r, checkpointFields)
 	if err := r.Err(); err != nil {
 		return err
 	}
 	var sum agreement.Sum
 	var known bool
-	switch d := &s.node.divergence; asked {
+	switch d := &s.node.divergence; requested {
 	case subjectEntries:
 		ctx, cancel := context.WithTimeout(ctx, pollWait)
 		defer cancel()
 		_ = d.history.Await(ctx, theirs.Index) // After a timeout, the checksum is unknown.
 		if sum, known = d.history.At(theirs.Index); known && sum != theirs.Sum {
-			d.suspect()
+			d.requestPoll()
 		}
 	case subjectState:
-		own := s.node.latest(subjectState)
+		own := s.node.latestCheckpoint(subjectState)
 		sum, known = own.Sum, own.Index == theirs.Index
 	default:
-		return fmt.Errorf("subject %d is unknown to this release", asked)
+		return fmt.Errorf("subject %d is unknown to this release", requested)
 	}
-	w.Bool(known && !s.node.divergence.excluded()) // An excluded node counts as down.
+	w.Bool(known && !s.node.divergence.isExcluded()) // An excluded node counts as down.
 	w.Fixed(sum[:])
 	return nil
 }

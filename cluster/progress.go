@@ -23,11 +23,11 @@ type progress struct {
 	unready    bool   // it should get no requests
 }
 
-// progress tells how far this node has come, what it supports and how it is. Asked with the seq of a command, it answers as soon as
+// handleProgress tells how far this node has come, what it supports and how it is. Asked with the seq of a command, it answers as soon as
 // that is applied here, or says after a while how far it is; releases before v0.7 say that at once.
-func (s *session) progress(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
+func (s *session) handleProgress(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	if r.Len() > 0 {
-		ctx, cancel := context.WithTimeout(ctx, silentAfter)
+		ctx, cancel := context.WithTimeout(ctx, appliedWait)
 		defer cancel()
 		_ = s.node.fsm.WaitSeq(ctx, r.Uint())
 		w.Uint(s.node.raft.LastIndex())
@@ -49,29 +49,29 @@ func (s *session) progress(ctx context.Context, r *wire.Reader, w *wire.Writer) 
 	return nil
 }
 
-// progress asks a member for it.
-func (m *membership) progress(ctx context.Context, member peer.Address) (progress, error) {
-	r, err := m.ask(ctx, member, callProgress)
+// fetchProgress asks a member for it.
+func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (progress, error) {
+	r, err := m.call(ctx, member, callProgress)
 	if err != nil {
 		return progress{}, err
 	}
 	var p progress
 	p.last, p.Seq, p.level, p.Version = r.Uint(), r.Uint(), max(r.Uint(), 1), r.Text()
-	if end := r.Uint(); end > 0 {
-		p.Certificate = time.Unix(int64(end), 0).UTC()
+	if expiry := r.Uint(); expiry > 0 {
+		p.Certificate = time.Unix(int64(expiry), 0).UTC()
 	}
 	p.DiskFree, p.DiskSize, p.unwritable = r.Uint(), r.Uint(), r.Bool()
 	if r.Len() > 0 {
 		p.DiskFull, p.unready, p.Divergence = r.Bool(), r.Bool(), directory.Divergence(r.Text())
 	} else { // up to v0.12, members do not tell a full disk from a stalled one
-		p.DiskFull = p.unwritable && p.DiskFree < storage.DefaultSettings().Reserve(p.DiskSize)
+		p.DiskFull = p.unwritable && p.DiskFree < storage.DefaultSettings().MinFreeBytes(p.DiskSize)
 	}
 	return p, r.Err() // newer releases may send more
 }
 
-// inspect asks a member for its progress. obstacle says why it does not follow this node's log, and is empty if it does.
-func (m *membership) inspect(ctx context.Context, server raft.Server) (p progress, obstacle string) {
-	p, err := m.progress(ctx, peer.ParseAddress(server.Address))
+// checkProgress asks a member for its progress. obstacle says why it does not follow this node's log, and is empty if it does.
+func (m *membership) checkProgress(ctx context.Context, server raft.Server) (p progress, problem string) {
+	p, err := m.fetchProgress(ctx, peer.ParseAddress(server.Address))
 	switch {
 	case err != nil:
 		return p, "does not answer"
@@ -83,17 +83,17 @@ func (m *membership) inspect(ctx context.Context, server raft.Server) (p progres
 	return p, ""
 }
 
-// isCurrent reports whether a member answers and its log is not far behind.
-func (m *membership) isCurrent(ctx context.Context, server raft.Server) bool {
-	_, obstacle := m.inspect(ctx, server)
-	return obstacle == ""
+// isCaughtUp reports whether a member answers and its log is not far behind.
+func (m *membership) isCaughtUp(ctx context.Context, server raft.Server) bool {
+	_, problem := m.checkProgress(ctx, server)
+	return problem == ""
 }
 
-// obstacle says why a member cannot lead now; empty: it can.
-func (m *membership) obstacle(ctx context.Context, server raft.Server) string {
-	p, obstacle := m.inspect(ctx, server)
-	if obstacle == "" && p.unwritable {
+// checkCanLead says why a member cannot lead now; empty: it can.
+func (m *membership) checkCanLead(ctx context.Context, server raft.Server) string {
+	p, problem := m.checkProgress(ctx, server)
+	if problem == "" && p.unwritable {
 		return "has a full or stalled disk"
 	}
-	return obstacle
+	return problem
 }

@@ -10,42 +10,42 @@ import (
 	"domicile/internal/pause"
 )
 
-// quorum says in the log when this node has lost the majority of its region, and when it has it again: once for each event, on every
+// quorumMonitor says in the log when this node has lost the majority of its region, and when it has it again: once for each event, on every
 // node that notices.
-type quorum struct {
-	node *Node
-	lost time.Time // since when; zero: it is there
+type quorumMonitor struct {
+	node   *Node
+	lostAt time.Time // since when; zero: it is there
 }
 
-const quorumPause = 500 * time.Millisecond // between two looks
+const quorumInterval = 500 * time.Millisecond // between two looks
 
-func (q *quorum) run(ctx context.Context) {
-	for pause.For(ctx, quorumPause) == nil {
-		q.look(ctx)
+func (q *quorumMonitor) run(ctx context.Context) {
+	for pause.For(ctx, quorumInterval) == nil {
+		q.check(ctx)
 	}
 }
 
-func (q *quorum) look(ctx context.Context) {
+func (q *quorumMonitor) check(ctx context.Context) {
 	n := q.node
 	age := n.reads.age()
-	if age > never { // not since the start
-		age = time.Since(n.reads.born)
+	if age > neverConfirmed { // not since the start
+		age = time.Since(n.reads.started)
 	}
 	switch {
-	case len(n.members.servers()) == 0 || n.members.removed() || n.signedOff.Load() || n.divergence.excluded():
-		q.lost = time.Time{}
-	case !q.lost.IsZero() && age < missedAfter:
-		n.logger.Info("a majority of the voters answers again", "lost_for", time.Since(q.lost).Round(time.Millisecond))
-		q.lost = time.Time{}
-	case !q.lost.IsZero():
-		q.silent(ctx) // the link learns from these calls whether a certificate is the cause
-	case age >= missedAfter:
-		silent, voters := q.silent(ctx)
-		if len(silent) <= (voters-1)/2 { // they elect a leader, or this one's disk hangs: others tell
+	case len(n.members.servers()) == 0 || n.members.isRemoved() || n.signedOff.Load() || n.divergence.isExcluded():
+		q.lostAt = time.Time{}
+	case !q.lostAt.IsZero() && age < unreachableAfter:
+		n.logger.Info("a majority of the voters answers again", "lost_for", time.Since(q.lostAt).Round(time.Millisecond))
+		q.lostAt = time.Time{}
+	case !q.lostAt.IsZero():
+		q.probeVoters(ctx) // the link learns from these calls whether a certificate is the cause
+	case age >= unreachableAfter:
+		unreachable, voters := q.probeVoters(ctx)
+		if len(unreachable) <= (voters-1)/2 { // they elect a leader, or this one's disk hangs: others tell
 			return
 		}
-		q.lost = time.Now().Add(-age)
-		attributes := []any{"silent", silent, "voters", voters, "since", q.lost.UTC()}
+		q.lostAt = time.Now().Add(-age)
+		attributes := []any{"silent", unreachable, "voters", voters, "since", q.lostAt.UTC()}
 		if cause := n.link.CertificateProblem(age); cause != nil {
 			attributes = append(attributes, "cause", cause)
 		}
@@ -53,24 +53,24 @@ func (q *quorum) look(ctx context.Context) {
 	}
 }
 
-// silent asks all voters, and returns the names of those that do not answer, and how many voters there are.
-func (q *quorum) silent(ctx context.Context) (names []string, voters int) {
+// probeVoters asks all voters, and returns the names of those that do not answer, and how many voters there are.
+func (q *quorumMonitor) probeVoters(ctx context.Context) (names []string, voters int) {
 	var mu sync.Mutex
-	var asked sync.WaitGroup
+	var wg sync.WaitGroup
 	all := q.node.members.voters()
 	for _, voter := range all {
 		if voter.ID == q.node.self.ID {
 			continue
 		}
-		asked.Go(func() {
-			if _, err := q.node.members.ask(ctx, peer.ParseAddress(voter.Address), callTerm); err != nil {
+		wg.Go(func() {
+			if _, err := q.node.members.call(ctx, peer.ParseAddress(voter.Address), callTerm); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
 				names = append(names, peer.NodeName(voter.ID))
 			}
 		})
 	}
-	asked.Wait()
+	wg.Wait()
 	slices.Sort(names)
 	return names, len(all)
 }

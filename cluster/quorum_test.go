@@ -10,31 +10,31 @@ import (
 )
 
 // Who loses the majority says so in one line, with who does not answer, and in one more when it is back.
-func TestField_surroundings15_lostQuorumIsOneLine(t *testing.T) {
-	var lines book
-	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.written})
+func TestQuorum_lossIsLoggedOnce(t *testing.T) {
+	var lines logRecorder
+	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
 	c.WaitReady()
 	const lost, back = "the majority of the voters does not answer", "a majority of the voters answers again"
 	c.Kill(0)
 	time.Sleep(3 * time.Second)
-	if said := lines.find(lost); len(said) != 0 {
-		t.Fatalf("two of three are a majority: %q", said)
+	if logged := lines.find(lost); len(logged) != 0 {
+		t.Fatalf("two of three are a majority: %q", logged)
 	}
 	c.Kill(1)
 	clustertest.Eventually(t, "the log says that the majority is lost", func() bool { return len(lines.find(lost)) > 0 }, nil)
 	time.Sleep(2 * time.Second) // in which it is not said again
-	said := lines.find(lost)
-	if want := fmt.Sprintf("silent=[%s %s] voters=3", c.Name(0), c.Name(1)); len(said) != 1 || !strings.Contains(said[0], want) {
-		t.Errorf("%q, want one line with %s", said, want)
+	logged := lines.find(lost)
+	if want := fmt.Sprintf("silent=[%s %s] voters=3", c.Name(0), c.Name(1)); len(logged) != 1 || !strings.Contains(logged[0], want) {
+		t.Errorf("%q, want one line with %s", logged, want)
 	}
 	c.Start(0)
 	clustertest.Eventually(t, "the log says that it is back", func() bool { return len(lines.find(back, "lost_for=")) == 1 }, func() any { return lines.find(back) })
 }
 
 // A node that joined and falls silent is not said to have been silent since before it was there.
-func TestField_surroundings19_silenceBeginsAfterJoining(t *testing.T) {
-	var lines book
-	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.written})
+func TestLiveness_unreachableTimeStartsAfterJoining(t *testing.T) {
+	var lines logRecorder
+	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
 	c.WaitReady()
 	time.Sleep(time.Second)
 	joined := time.Now()

@@ -23,24 +23,24 @@ import (
 // KindUnavailable *directory.Error.
 func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	seq := f.Seq()
-	if n.members.apart() {
-		return nil, unavailable(nil, "%s", errRemoved)
+	if n.members.isDetached() {
+		return nil, unavailableError(nil, "%s", errRemoved)
 	}
 	if n.signedOff.Load() {
-		return nil, unavailable(nil, "%s", errDraining)
+		return nil, unavailableError(nil, "%s", errDraining)
 	}
-	if n.divergence.excluded() {
-		return nil, unavailable(nil, "%s", errExcluded)
+	if n.divergence.isExcluded() {
+		return nil, unavailableError(nil, "%s", errExcluded)
 	}
 	if f.IsConfirmed() {
 		return n.confirmedView(ctx, seq)
 	}
 	if n.divergence.differsFromLeader.Load() {
-		return nil, unavailable(nil, "%s", errDiffers)
+		return nil, unavailableError(nil, "%s", errDiffers)
 	}
 	if seq == 0 {
 		if age := n.reads.age(); age > n.config.Timing.Cutoff {
-			return nil, unavailable(nil, "this node is cut off from its region")
+			return nil, unavailableError(nil, "this node is cut off from its region")
 		}
 		return n.fsm.View(), nil
 	}
@@ -50,16 +50,16 @@ func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error)
 func (n *Node) confirmedView(ctx context.Context, seq uint64) (*state.View, error) {
 	round, err := n.reads.confirm(ctx)
 	if err != nil {
-		return nil, unavailable(err, "this node could not confirm what it knows; try again")
+		return nil, unavailableError(err, "this node could not confirm what it knows; try again")
 	}
-	if err := n.verify(ctx, round.checkpoint); err != nil {
+	if err := n.verifyChecksum(ctx, round.checkpoint); err != nil {
 		return nil, err
 	}
 	view, err := n.viewAt(ctx, max(seq, round.seq))
 	if err != nil {
 		return nil, err
 	}
-	n.reads.caughtUp(round)
+	n.reads.markCaughtUp(round)
 	return view, nil
 }
 
@@ -71,12 +71,12 @@ func (n *Node) viewAt(ctx context.Context, seq uint64) (*state.View, error) {
 	ctx, cancel := context.WithTimeout(ctx, n.config.Timing.ReadWait)
 	defer cancel()
 	if err := n.fsm.WaitSeq(ctx, seq); err != nil {
-		return nil, unavailable(err, "this node is behind its region; try again")
+		return nil, unavailableError(err, "this node is behind its region; try again")
 	}
 	return n.fsm.View(), nil
 }
 
-// reads confirms how new this node's state must be to reflect every acknowledged write.
+// readConfirmer confirms how new this node's state must be to reflect every acknowledged write.
 //
 // A leader of term T that has applied an entry of T knows every write acknowledged in T or before. A follower may apply an
 // entry sooner than the leader itself, and show it to somebody; so the leader answers with the seq of a view that holds
@@ -84,63 +84,63 @@ func (n *Node) viewAt(ctx context.Context, seq uint64) (*state.View, error) {
 // term. For that a majority of voters would have had to enter the later
 // term; so if a majority of voters is seen in T after the read began, there was none. raft's own VerifyLeader would not
 // do: it may count an acknowledgement that was sent before the read began. Nor would the lease, which is only a timer.
-type reads struct {
+type readConfirmer struct {
 	raft       *raft.Raft
 	fsm        *fsm.FSM
 	self       peer.Address
 	leadership *leadership
-	callers    *peer.Callers
-	underWay   func() bool // commands were proposed here and are not yet answered
+	callers    *peer.Client
+	hasPending func() bool // commands were proposed here and are not yet answered
 	onRead     func()      // called when this node is asked for a read index
 	ledgerTime func() directory.Time
 	checkpoint func() agreement.Checkpoint
 	onTime     func(directory.Time) // told the leader's ledger time
-	wait       time.Duration
+	timeout    time.Duration
 	stopped    <-chan struct{}
 	metrics    *metrics
 
-	born time.Time
-	work sync.WaitGroup
+	started time.Time
+	work    sync.WaitGroup
 
-	mu      sync.Mutex
-	running bool          // a round is under way; guarded by mu
-	next    *round        // for those who came during it; guarded by mu
-	fresh   time.Duration // since born, when the newest round began that the state has caught up with; guarded by mu
+	mu          sync.Mutex
+	running     bool          // a round is under way; guarded by mu
+	next        *round        // for those who came during it; guarded by mu
+	confirmedAt time.Duration // since born, when the newest round began that the state has caught up with; guarded by mu
 }
 
 // round is one confirmation, shared by all who asked for it before it began.
 type round struct {
-	done  chan struct{}
-	asked time.Time // by the first; the round ends a wait later at the latest, so that nobody needs a timer
-	began time.Time
+	done      chan struct{}
+	requested time.Time // by the first; the round ends a wait later at the latest, so that nobody needs a timer
+	started   time.Time
 	readIndex
 	err error
 }
 
 // confirm returns a round that began after the call.
-func (r *reads) confirm(ctx context.Context) (*round, error) {
+func (r *readConfirmer) confirm(ctx context.Context) (*round, error) {
 	r.mu.Lock()
 	if r.next == nil {
-		r.next = &round{done: make(chan struct{}), asked: time.Now()}
+		r.next = &round{done: make(chan struct{}), requested: time.Now()}
 	} else {
 		r.metrics.readsShared.Inc()
 	}
-	mine := r.next
+	next := r.next
 	if !r.running {
 		r.running = true
 		r.work.Go(r.run)
 	}
 	r.mu.Unlock()
 	select {
-	case <-mine.done:
-		return mine, mine.err
+	case <-next.done:
+		return next, next.err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
 // run does one round after the other while anybody asks.
-func (r *reads) run() {
+func (r *readConfirmer) run() {
 	for {
 		r.mu.Lock()
 		current := r.next
@@ -151,48 +151,48 @@ func (r *reads) run() {
 			return
 		}
 		r.mu.Unlock()
-		current.began = time.Now()
-		ctx, cancel := context.WithDeadline(context.Background(), current.asked.Add(r.wait))
-		current.readIndex, current.err = r.confirmUntil(ctx)
+		current.started = time.Now()
+		ctx, cancel := context.WithDeadline(context.Background(), current.requested.Add(r.timeout))
+		current.readIndex, current.err = r.confirmWithRetry(ctx)
 		cancel()
-		r.metrics.readIndexSeconds.Observe(time.Since(current.began).Seconds())
+		r.metrics.readIndexSeconds.Observe(time.Since(current.started).Seconds())
 		close(current.done)
 	}
 }
 
-// never is an age beyond all others: nothing was confirmed since the node started.
-const never = 365 * 24 * time.Hour
+// neverConfirmed is an age beyond all others: nothing was confirmed since the node started.
+const neverConfirmed = 365 * 24 * time.Hour
 
 // age is how long ago the newest confirmation began that this node's state has caught up with.
-func (r *reads) age() time.Duration {
+func (r *readConfirmer) age() time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.fresh == 0 {
-		return never + 1
+	if r.confirmedAt == 0 {
+		return neverConfirmed + 1
 	}
-	return time.Since(r.born) - r.fresh
+	return time.Since(r.started) - r.confirmedAt
 }
 
-// caughtUp notes that the state reflects a round.
-func (r *reads) caughtUp(done *round) {
+// markCaughtUp notes that the state reflects a round.
+func (r *readConfirmer) markCaughtUp(done *round) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.fresh = max(r.fresh, done.began.Sub(r.born))
+	r.confirmedAt = max(r.confirmedAt, done.started.Sub(r.started))
 }
 
-// confirmUntil tries until a majority confirms or ctx ends.
-func (r *reads) confirmUntil(ctx context.Context) (readIndex, error) {
-	backoff := minRetryPause
+// confirmWithRetry tries until a majority confirms or ctx ends.
+func (r *readConfirmer) confirmWithRetry(ctx context.Context) (readIndex, error) {
+	backoff := minRetryDelay
 	for {
 		leader := r.leadership.current.Load()
 		err := errNoLeader
-		if leader.known() {
+		if leader.isKnown() {
 			var index readIndex
-			if index, err = r.ask(ctx, leader); err == nil {
+			if index, err = r.confirmOnce(ctx, leader); err == nil {
 				return index, nil
 			}
 		}
-		if waitErr := leader.settle(ctx, r.stopped, &backoff); waitErr != nil {
+		if waitErr := leader.waitBeforeRetry(ctx, r.stopped, &backoff); waitErr != nil {
 			return readIndex{}, fmt.Errorf("%w: %w", waitErr, err)
 		}
 	}
@@ -216,25 +216,25 @@ func readIndexFields(f wire.Fields, i *readIndex) {
 }
 
 func (i *readIndex) encode(w *wire.Writer) {
-	readIndexFields(wire.Into(w), i)
+	readIndexFields(wire.ForWriter(w), i)
 	if i.checkpoint.Index != 0 {
-		checkpointFields(wire.Into(w), &i.checkpoint)
+		checkpointFields(wire.ForWriter(w), &i.checkpoint)
 	}
 }
 
 func decodeReadIndex(r *wire.Reader) (readIndex, error) {
 	i := wire.Read(r, readIndexFields)
 	if r.Len() > 0 {
-		checkpointFields(wire.From(r), &i.checkpoint)
+		checkpointFields(wire.ForReader(r), &i.checkpoint)
 	}
 	return *i, r.Done()
 }
 
-// leadNow answers for this node as the leader, if it may at once.
-func (r *reads) leadNow() (readIndex, bool) {
+// tryLocalReadIndex answers for this node as the leader, if it may at once.
+func (r *readConfirmer) tryLocalReadIndex() (readIndex, bool) {
 	r.onRead()
-	term, _ := r.leadership.term()
-	if term == 0 || !r.appliedCommitted() {
+	term, _ := r.leadership.establishedTerm()
+	if term == 0 || !r.hasAppliedCommitted() {
 		return readIndex{}, false
 	}
 	index := readIndex{term: term, seq: r.fsm.View().Seq(), at: r.ledgerTime(), checkpoint: r.checkpoint()}
@@ -246,26 +246,26 @@ func (r *reads) leadNow() (readIndex, bool) {
 	return index, true
 }
 
-// appliedCommitted tells that the view of this leader holds every command that is committed. What raft commits for itself
+// hasAppliedCommitted tells that the view of this leader holds every command that is committed. What raft commits for itself
 // never comes to the state machine; with no command under way there is nothing else.
-func (r *reads) appliedCommitted() bool {
+func (r *readConfirmer) hasAppliedCommitted() bool {
 	commit := r.raft.CommitIndex()
-	return r.fsm.Index() >= commit || !r.underWay()
+	return r.fsm.Index() >= commit || !r.hasPending()
 }
 
-// applyPause is between two looks at whether the leader has applied what it committed.
-const applyPause = 200 * time.Microsecond
+// applyInterval is between two looks at whether the leader has applied what it committed.
+const applyInterval = 200 * time.Microsecond
 
-// lead answers for this node as the leader; it waits until it may.
-func (r *reads) lead(ctx context.Context) (readIndex, error) {
+// localReadIndex answers for this node as the leader; it waits until it may.
+func (r *readConfirmer) localReadIndex(ctx context.Context) (readIndex, error) {
 	for {
-		index, ok := r.leadNow()
+		index, ok := r.tryLocalReadIndex()
 		if ok {
 			return index, nil
 		}
-		term, again := r.leadership.term()
+		term, changed := r.leadership.establishedTerm()
 		if term != 0 {
-			if pause.For(ctx, applyPause) != nil {
+			if pause.For(ctx, applyInterval) != nil {
 				return readIndex{}, errNotLeader
 			}
 			continue
@@ -274,7 +274,7 @@ func (r *reads) lead(ctx context.Context) (readIndex, error) {
 			return readIndex{}, errNotLeader
 		}
 		select {
-		case <-again:
+		case <-changed:
 		case <-r.stopped:
 			return readIndex{}, errNotLeader
 		case <-ctx.Done():
@@ -283,11 +283,11 @@ func (r *reads) lead(ctx context.Context) (readIndex, error) {
 	}
 }
 
-// ask makes one try with one leader.
-func (r *reads) ask(ctx context.Context, from *leader) (readIndex, error) {
-	index, err := r.fetch(ctx, from)
+// confirmOnce makes one try with one leader.
+func (r *readConfirmer) confirmOnce(ctx context.Context, from *leader) (readIndex, error) {
+	index, err := r.fetchReadIndex(ctx, from)
 	if err == nil {
-		err = r.poll(ctx, from, index)
+		err = r.verifyQuorum(ctx, from, index)
 	}
 	if err != nil {
 		return readIndex{}, err
@@ -296,27 +296,27 @@ func (r *reads) ask(ctx context.Context, from *leader) (readIndex, error) {
 	return index, nil
 }
 
-func (r *reads) fetch(ctx context.Context, from *leader) (readIndex, error) {
+func (r *readConfirmer) fetchReadIndex(ctx context.Context, from *leader) (readIndex, error) {
 	if from.self {
-		return r.lead(ctx)
+		return r.localReadIndex(ctx)
 	}
 	body, err := r.callers.Call(ctx, from.address, from.changed, callIndex)
 	if err != nil {
 		return readIndex{}, err
 	}
-	answer, err := openAnswer(body)
+	resp, err := decodeResponse(body)
 	if err != nil {
 		return readIndex{}, err
 	}
-	return decodeReadIndex(answer)
+	return decodeReadIndex(resp)
 }
 
 // errNewerTerm says that a voter has left the leader's term.
 var errNewerTerm = errors.New("a voter is in another term than the leader")
 
-// poll returns nil once a majority of the voters was seen in the leader's term. The leader's own answer counts, and this
+// verifyQuorum returns nil once a majority of the voters was seen in the leader's term. The leader's own answer counts, and this
 // node's own term does; with three voters and a follower asking, that is already a majority.
-func (r *reads) poll(ctx context.Context, from *leader, index readIndex) error {
+func (r *readConfirmer) verifyQuorum(ctx context.Context, from *leader, index readIndex) error {
 	need := len(index.voters)/2 + 1
 	var others []peer.Address
 	for _, voter := range index.voters {
@@ -340,35 +340,35 @@ func (r *reads) poll(ctx context.Context, from *leader, index readIndex) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers := make(chan error, len(others))
+	results := make(chan error, len(others))
 	for _, to := range others {
-		go func() { answers <- r.probe(ctx, from, to, index.term) }()
+		go func() { results <- r.checkTerm(ctx, from, to, index.term) }()
 	}
-	var failed error
+	var lastErr error
 	for range others {
-		if err := <-answers; err != nil {
-			failed = err
+		if err := <-results; err != nil {
+			lastErr = err
 			continue
 		}
 		if need--; need == 0 {
 			return nil
 		}
 	}
-	return failed
+	return lastErr
 }
 
-// probe asks one voter for its term.
-func (r *reads) probe(ctx context.Context, from *leader, to peer.Address, term uint64) error {
+// checkTerm asks one voter for its term.
+func (r *readConfirmer) checkTerm(ctx context.Context, from *leader, to peer.Address, term uint64) error {
 	body, err := r.callers.Call(ctx, to, from.changed, callTerm)
 	if err != nil {
 		return err
 	}
-	answer, err := openAnswer(body)
+	resp, err := decodeResponse(body)
 	if err != nil {
 		return err
 	}
-	if got := answer.Uint(); got != term {
+	if got := resp.Uint(); got != term {
 		return fmt.Errorf("%w: %d, not %d", errNewerTerm, got, term)
 	}
-	return answer.Done()
+	return resp.Done()
 }

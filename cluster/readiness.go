@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	startInterval = 20 * time.Millisecond  // between two checks of a node that is starting
-	roomInterval  = 500 * time.Millisecond // between two checks of the other voters' disks
+	startInterval     = 20 * time.Millisecond  // between two checks of a node that is starting
+	diskCheckInterval = 500 * time.Millisecond // between two checks of the other voters' disks
 
 	// memberTimeout is how long a member may take to respond before it counts as down.
 	memberTimeout = time.Second
@@ -23,36 +23,36 @@ const (
 // readiness holds the parts of Ready that need the network or the disk. They are determined in the background, so that
 // Ready never waits.
 type readiness struct {
-	levelSettled  atomic.Bool // since the start, the level was as high as the members allow
-	roomElsewhere atomic.Bool // this node's disk is nearly full, and another voter is ready and has room
+	levelSettled       atomic.Bool // since the start, the level was as high as the members allow
+	otherVoterHasSpace atomic.Bool // this node's disk is nearly full, and another voter is ready and has room
 }
 
 // trackReadiness keeps n.readiness current until ctx ends.
 func (n *Node) trackReadiness(ctx context.Context) {
-	for n.members.noteJoined(); n.members.joining.Load() || n.reads.age() > never; n.members.noteJoined() {
+	for n.members.clearJoining(); n.members.joining.Load() || n.reads.age() > neverConfirmed; n.members.clearJoining() {
 		if pause.For(ctx, startInterval) != nil {
 			return
 		}
 	}
-	if !n.settleLevel(ctx) && ctx.Err() == nil {
+	if !n.awaitSupportedLevel(ctx) && ctx.Err() == nil {
 		n.logger.Warn("the level has not risen, although all members support a higher one; this node no longer waits for it")
 	}
 	n.readiness.levelSettled.Store(true)
 	for {
-		n.readiness.roomElsewhere.Store(n.storage.Low() && n.voterHasRoom(ctx))
-		if pause.For(ctx, roomInterval) != nil {
+		n.readiness.otherVoterHasSpace.Store(n.storage.IsLowOnSpace() && n.anyVoterHasSpace(ctx))
+		if pause.For(ctx, diskCheckInterval) != nil {
 			return
 		}
 	}
 }
 
-// settleLevel waits until the ledger has the highest level that all members support, and reports whether that happened in
+// awaitSupportedLevel waits until the ledger has the highest level that all members support, and reports whether that happened in
 // time. Writes at a lower level would lack what the later levels record. A member that is down supports no higher level.
-func (n *Node) settleLevel(ctx context.Context) bool {
+func (n *Node) awaitSupportedLevel(ctx context.Context) bool {
 	deadline := time.Now().Add(maxLevelWait)
 	for n.fsm.View().Level() < command.MaxLevel {
-		round, cancel := context.WithTimeout(ctx, memberTimeout)
-		supported, _ := n.supported(round)
+		callCtx, cancel := context.WithTimeout(ctx, memberTimeout)
+		supported, _ := n.supportedLevel(callCtx)
 		cancel()
 		if supported <= n.fsm.View().Level() {
 			break
@@ -64,8 +64,8 @@ func (n *Node) settleLevel(ctx context.Context) bool {
 	return true
 }
 
-// voterHasRoom reports whether another voter can take this node's requests, writes included.
-func (n *Node) voterHasRoom(ctx context.Context) bool {
+// anyVoterHasSpace reports whether another voter can take this node's requests, writes included.
+func (n *Node) anyVoterHasSpace(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
 	voters := n.members.voters()
@@ -76,7 +76,7 @@ func (n *Node) voterHasRoom(ctx context.Context) bool {
 			continue
 		}
 		go func() {
-			p, err := n.members.progress(ctx, peer.ParseAddress(voter.Address))
+			p, err := n.members.fetchProgress(ctx, peer.ParseAddress(voter.Address))
 			results <- err == nil && !p.unwritable && !p.unready
 		}()
 	}

@@ -2,5 +2,5 @@ package cluster
 
 import "context"
 
-// SettleLevel is settleLevel.
-func (n *Node) SettleLevel(ctx context.Context) bool { return n.settleLevel(ctx) }
+// AwaitSupportedLevel is awaitSupportedLevel.
+func (n *Node) AwaitSupportedLevel(ctx context.Context) bool { return n.awaitSupportedLevel(ctx) }

@@ -15,8 +15,8 @@ import (
 	"domicile/fsm/state"
 )
 
-func TestReady_fullNodeStaysReadyIfNoVoterHasRoom(t *testing.T) {
-	c, disks := onFaultyDisks(t)
+func TestReady_fullNodeStaysReadyIfNoVoterHasSpace(t *testing.T) {
+	c, disks := newFaultyDiskCluster(t)
 	c.WaitIdle()
 	propose(t, c.Node(0), clustertest.CreateOrganization(1))
 	want := func(node int, want error) {
@@ -26,8 +26,8 @@ func TestReady_fullNodeStaysReadyIfNoVoterHasRoom(t *testing.T) {
 	}
 	setFull(t, c.Node(0), disks(0), true)
 	setFull(t, c.Node(1), disks(1), true)
-	want(0, storage.ErrLow)
-	want(1, storage.ErrLow)
+	want(0, storage.ErrLowSpace)
+	want(1, storage.ErrLowSpace)
 	for i, member := range c.Node(2).Survey(t.Context()) {
 		if member.State == directory.MemberUp && member.DiskFull != (member.Node != c.Name(2)) {
 			t.Errorf("member %d is %+v", i, member)
@@ -37,13 +37,13 @@ func TestReady_fullNodeStaysReadyIfNoVoterHasRoom(t *testing.T) {
 	setFull(t, c.Node(2), disks(2), true)
 	for node := range 3 {
 		want(node, nil)
-		if _, err := c.Node(node).View(t.Context(), state.Local()); err != nil || !has(t, c.Node(node), 1) {
+		if _, err := c.Node(node).View(t.Context(), state.Local()); err != nil || !hasOrganization(t, c.Node(node), 1) {
 			t.Errorf("node %d does not serve reads: %v", node, err)
 		}
 	}
 
 	setFull(t, c.Node(2), disks(2), false)
-	want(0, storage.ErrLow)
+	want(0, storage.ErrLowSpace)
 	// A voter that takes no requests is no alternative, however much room it has.
 	c.Node(2).Drain()
 	want(0, nil)
@@ -69,14 +69,14 @@ func TestReady_newRegionHasTheHighestLevel(t *testing.T) {
 }
 
 // Full disks keep the leader from raising the level until a member is down.
-func TestReady_memberThatIsDownDoesNotHoldBackANewRegion(t *testing.T) {
-	c := onFullDisks(t)
+func TestReady_downNodeDoesNotBlockANewRegion(t *testing.T) {
+	c := newFullDiskCluster(t)
 	clustertest.Eventually(t, "a node waits for the level", func() bool {
 		return strings.Contains(fmt.Sprint(c.Node(0).Ready()), "waiting for the level")
 	}, func() any { return c.Node(0).Ready() })
 	c.Kill(c.Followers()[0])
 	for _, node := range c.Running() {
-		if !c.Node(node).SettleLevel(t.Context()) {
+		if !c.Node(node).AwaitSupportedLevel(t.Context()) {
 			t.Errorf("node %d waits for a member that is down", node)
 		}
 	}
@@ -86,13 +86,13 @@ func TestReady_memberThatIsDownDoesNotHoldBackANewRegion(t *testing.T) {
 	}
 }
 
-// onFullDisks starts a new region of three nodes that refuses all writes.
-func onFullDisks(t *testing.T) *clustertest.Cluster {
+// newFullDiskCluster starts a new region of three nodes that refuses all writes.
+func newFullDiskCluster(t *testing.T) *clustertest.Cluster {
 	disk := new(cluster.FaultyDisk)
 	disk.Full.Store(true)
 	return clustertest.New(t, 3, clustertest.Options{
 		Start: func(ctx context.Context, config cluster.Config) (*cluster.Node, error) {
-			return cluster.StartOn(ctx, config, disk)
+			return cluster.StartWithDisk(ctx, config, disk)
 		},
 	})
 }

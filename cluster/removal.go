@@ -23,55 +23,55 @@ type removals struct {
 	view    func() *state.View
 	propose func(context.Context, command.Command) (command.Result, error)
 
-	mu   sync.Mutex
-	said map[string]directory.Time // names whose refusal the log has, with the time of their removal; guarded by mu
+	mu     sync.Mutex
+	logged map[string]directory.Time // names whose refusal the log has, with the time of their removal; guarded by mu
 }
 
-// level reports whether the ledger remembers removals: it does from the sixth level on.
-func (r *removals) level() bool { return r.view().Level() >= command.SixthLevel }
+// isSupported reports whether the ledger remembers removals: it does from the sixth level on.
+func (r *removals) isSupported() bool { return r.view().Level() >= command.SixthLevel }
 
-// since is when a server was removed by an operator; 0: it was not.
-func (r *removals) since(id raft.ServerID) directory.Time {
+// removedAt is when a server was removed by an operator; 0: it was not.
+func (r *removals) removedAt(id raft.ServerID) directory.Time {
 	if node, known := r.view().KnownNode(peer.NodeName(id)); known {
 		return node.Removed
 	}
 	return 0
 }
 
-// shutOut takes a member's name out of the region for good.
-func (r *removals) shutOut(ctx context.Context, id raft.ServerID, actor string) error {
+// block takes a member's name out of the region for good.
+func (r *removals) block(ctx context.Context, id raft.ServerID, actor string) error {
 	_, err := r.propose(ctx, command.Command{Actor: actor, Payload: &command.RemoveNode{Name: peer.NodeName(id)}})
 	return err
 }
 
-// bars returns why a node may not call this one; nil: it may. The log has the refusal once.
-func (m *membership) bars(from peer.Address) error {
-	since := m.removals.since(from.ID)
-	if since == 0 || listed(m.servers(), from.ID) {
+// checkNotRemoved returns why a node may not call this one; nil: it may. The log has the refusal once.
+func (m *membership) checkNotRemoved(from peer.Address) error {
+	removedAt := m.removals.removedAt(from.ID)
+	if removedAt == 0 || containsServer(m.servers(), from.ID) {
 		return nil
 	}
-	name, at := peer.NodeName(from.ID), time.UnixMicro(int64(since)).UTC()
+	name, at := peer.NodeName(from.ID), time.UnixMicro(int64(removedAt)).UTC()
 	r := m.removals
 	r.mu.Lock()
-	known := r.said[name] == since
-	r.said[name] = since
+	logged := r.logged[name] == removedAt
+	r.logged[name] = removedAt
 	r.mu.Unlock()
-	if !known {
+	if !logged {
 		m.logger.Warn("refused a node that was removed from the region; to let it join again: domicile member allow "+name,
 			"member", name, "address", from.Host, "removed", at)
 	}
-	return unavailable(nil, "%s was removed from the region at %s; an operator can let it join again: domicile member allow %s",
+	return unavailableError(nil, "%s was removed from the region at %s; an operator can let it join again: domicile member allow %s",
 		name, at.Format(time.RFC3339), name)
 }
 
-// present lists the members as operators see them: without those that have been removed and are on their way out.
-func (m *membership) present() []raft.Server {
-	return slices.DeleteFunc(slices.Clone(m.servers()), func(s raft.Server) bool { return m.removals.since(s.ID) != 0 })
+// activeServers lists the members as operators see them: without those that have been removed and are on their way out.
+func (m *membership) activeServers() []raft.Server {
+	return slices.DeleteFunc(slices.Clone(m.servers()), func(s raft.Server) bool { return m.removals.removedAt(s.ID) != 0 })
 }
 
-// noteNodes writes the names of new members into the ledger.
-func (m *membership) noteNodes(ctx context.Context) {
-	if !m.removals.level() {
+// recordNewNodes writes the names of new members into the ledger.
+func (m *membership) recordNewNodes(ctx context.Context) {
+	if !m.removals.isSupported() {
 		return
 	}
 	var names []string
@@ -85,15 +85,15 @@ func (m *membership) noteNodes(ctx context.Context) {
 	}
 }
 
-// seeOff takes the next step to remove a member from raft's configuration, and reports whether there was one to take. If the
+// advanceRemoval takes the next step to remove a member from raft's configuration, and reports whether there was one to take. If the
 // leader changes, the new one continues.
-func (m *membership) seeOff(ctx context.Context) bool {
+func (m *membership) advanceRemoval(ctx context.Context) bool {
 	for _, server := range m.servers() {
-		since := m.removals.since(server.ID)
-		if since == 0 {
+		removedAt := m.removals.removedAt(server.ID)
+		if removedAt == 0 {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(ctx, changePatience)
+		ctx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 		defer cancel()
 		if server.ID == m.self.ID {
 			return m.handOver(ctx, "") == nil
@@ -101,11 +101,11 @@ func (m *membership) seeOff(ctx context.Context) bool {
 		if server.Suffrage == raft.Voter {
 			return await(ctx, m.raft.DemoteVoter(server.ID, 0, 0)) == nil
 		}
-		at := time.UnixMicro(int64(since))
-		if _, err := m.ask(ctx, peer.ParseAddress(server.Address), callTerm); err == nil && m.config.Now().Sub(at) < m.config.Timing.Leave {
+		at := time.UnixMicro(int64(removedAt))
+		if _, err := m.call(ctx, peer.ParseAddress(server.Address), callTerm); err == nil && m.config.Now().Sub(at) < m.config.Timing.Leave {
 			continue
 		}
-		if err := m.takeOut(ctx, server); err != nil {
+		if err := m.removeServer(ctx, server); err != nil {
 			m.logger.Warn("a removed member could not be taken out yet", "member", peer.NodeName(server.ID), "error", err)
 		} else {
 			m.logger.Info("a removed member has left", "member", peer.NodeName(server.ID))
@@ -115,8 +115,8 @@ func (m *membership) seeOff(ctx context.Context) bool {
 	return false
 }
 
-// takeOut removes a server from raft's configuration.
-func (m *membership) takeOut(ctx context.Context, server raft.Server) error {
-	defer m.farewell(server.ID)()
+// removeServer removes a server from raft's configuration.
+func (m *membership) removeServer(ctx context.Context, server raft.Server) error {
+	defer m.beginRemoval(server.ID)()
 	return await(ctx, m.raft.RemoveServer(server.ID, 0, 0))
 }

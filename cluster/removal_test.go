@@ -15,9 +15,9 @@ import (
 )
 
 // A member that was removed stays out, also with an emptied disk, until an operator lets it in; one that only lost its disk comes back.
-func TestField_surroundings12_removedNodesStayOut(t *testing.T) {
-	var lines book
-	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.written})
+func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
+	var lines logRecorder
+	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
 	c.WaitIdle()
 	voters := func(want int) func() bool {
 		return func() bool {
@@ -37,8 +37,8 @@ func TestField_surroundings12_removedNodesStayOut(t *testing.T) {
 	c.WaitReady()
 	clustertest.Eventually(t, "who lost its disk has a vote again", voters(3), nil)
 
-	gone := c.Followers()[0]
-	if err := c.Node(gone).Remove(t.Context(), c.Name(gone), "operator"); err != nil {
+	removed := c.Followers()[0]
+	if err := c.Node(removed).Remove(t.Context(), c.Name(removed), "operator"); err != nil {
 		t.Fatal(err)
 	}
 	for _, i := range c.Running() {
@@ -46,44 +46,44 @@ func TestField_surroundings12_removedNodesStayOut(t *testing.T) {
 			t.Errorf("node %d still lists %+v", i, members)
 		}
 	}
-	stays := func(how string) {
+	checkStaysRemoved := func(how string) {
 		t.Helper()
 		for until := time.Now().Add(time.Second); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
-			if members := c.Node(c.Leader()).Members(); len(members) != 2 || c.Node(gone).Ready() == nil {
+			if members := c.Node(c.Leader()).Members(); len(members) != 2 || c.Node(removed).Ready() == nil {
 				t.Fatalf("the removed node is back %s: %+v", how, members)
 			}
 		}
 	}
-	c.Stop(gone)
-	c.Start(gone)
-	stays("with its data")
-	c.Stop(gone)
-	c.Wipe(gone)
-	c.Start(gone)
-	stays("without its data")
+	c.Stop(removed)
+	c.Start(removed)
+	checkStaysRemoved("with its data")
+	c.Stop(removed)
+	c.Wipe(removed)
+	c.Start(removed)
+	checkStaysRemoved("without its data")
 	others := c.Followers()
 	for _, i := range append(others, c.Leader()) { // the ledger remembers it
-		if i != gone {
+		if i != removed {
 			c.Stop(i)
 			c.Start(i)
 		}
 	}
-	stays("after restarts")
-	refusals := lines.find("refused a node that was removed", "domicile member allow "+c.Name(gone))
-	if len(refusals) < 1 || len(refusals) > 4 { // two nodes, each in two lives
-		t.Errorf("%d lines about the refusal: %q", len(refusals), refusals)
+	checkStaysRemoved("after restarts")
+	rejections := lines.find("refused a node that was removed", "domicile member allow "+c.Name(removed))
+	if len(rejections) < 1 || len(rejections) > 4 { // two nodes, each in two lives
+		t.Errorf("%d lines about the refusal: %q", len(rejections), rejections)
 	}
-	if told := lines.find("not a member yet", "domicile member allow "+c.Name(gone)); len(told) == 0 {
+	if logged := lines.find("not a member yet", "domicile member allow "+c.Name(removed)); len(logged) == 0 {
 		t.Error("the removed node's own log does not say how it may join")
 	}
 
-	propose(t, c.Node(c.Leader()), command.Command{Actor: "operator", Payload: &command.AllowNode{Name: c.Name(gone)}})
+	propose(t, c.Node(c.Leader()), command.Command{Actor: "operator", Payload: &command.AllowNode{Name: c.Name(removed)}})
 	clustertest.Eventually(t, "who was let in again has a vote", voters(3), nil)
 	c.WaitReady()
 }
 
 // Whoever shrinks a region loses no request, whether a node is removed and then stopped, or the other way round.
-func TestField_surroundings14_shrinkingLosesNoRequest(t *testing.T) {
+func TestRemove_losesNoRequest(t *testing.T) {
 	for _, order := range []string{"remove, then stop", "stop, then remove"} {
 		t.Run(order, func(t *testing.T) {
 			c := clustertest.New(t, 4, clustertest.Options{})
@@ -98,7 +98,7 @@ func TestField_surroundings14_shrinkingLosesNoRequest(t *testing.T) {
 				}
 				time.Sleep(time.Second) // until the balancer has noticed, requests still come
 			}
-			load.end(leaving)
+			load.stopNode(leaving)
 			c.Stop(leaving)
 			time.Sleep(300 * time.Millisecond)
 			if order == "stop, then remove" {
@@ -108,7 +108,7 @@ func TestField_surroundings14_shrinkingLosesNoRequest(t *testing.T) {
 				time.Sleep(300 * time.Millisecond)
 			}
 			for i := range 4 {
-				load.end(i)
+				load.stopNode(i)
 			}
 			if load.slowest > 2*time.Second {
 				t.Errorf("the slowest request took %s", load.slowest)
@@ -119,7 +119,7 @@ func TestField_surroundings14_shrinkingLosesNoRequest(t *testing.T) {
 }
 
 // A node on its way out answers through an election.
-func TestRemove_thenTheLeaderGoesToo(t *testing.T) {
+func TestRemove_nodeKeepsServingDuringElection(t *testing.T) {
 	c := clustertest.New(t, 5, clustertest.Options{})
 	c.WaitIdle()
 	load := newShrinkingLoad(t, c)
@@ -131,7 +131,7 @@ func TestRemove_thenTheLeaderGoesToo(t *testing.T) {
 		time.Sleep(300 * time.Millisecond)
 	}
 	for i := range load.stop {
-		load.end(i)
+		load.stopNode(i)
 	}
 }
 
@@ -154,10 +154,10 @@ func newShrinkingLoad(t *testing.T, c *clustertest.Cluster) *shrinkingLoad {
 		l.work[i].Go(func() {
 			for n := i; ctx.Err() == nil; n += 4 {
 				create := clustertest.CreateOrganization(n)
-				l.try(t, c.Name(i), func() error { _, err := node.Propose(t.Context(), create); return err })
-				l.try(t, c.Name(i), func() error { _, err := node.View(t.Context(), state.Confirmed()); return err })
-				l.try(t, c.Name(i), func() error { _, err := node.View(t.Context(), state.Local()); return err })
-				l.try(t, c.Name(i), func() error {
+				l.run(t, c.Name(i), func() error { _, err := node.Propose(t.Context(), create); return err })
+				l.run(t, c.Name(i), func() error { _, err := node.View(t.Context(), state.Confirmed()); return err })
+				l.run(t, c.Name(i), func() error { _, err := node.View(t.Context(), state.Local()); return err })
+				l.run(t, c.Name(i), func() error {
 					_, err := node.Propose(t.Context(), command.Command{Organization: create.Organization, Payload: &command.DeleteOrganization{}})
 					return err
 				})
@@ -167,10 +167,10 @@ func newShrinkingLoad(t *testing.T, c *clustertest.Cluster) *shrinkingLoad {
 	return l
 }
 
-func (l *shrinkingLoad) try(t *testing.T, node string, request func() error) {
-	began := time.Now()
+func (l *shrinkingLoad) run(t *testing.T, node string, request func() error) {
+	start := time.Now()
 	err := request()
-	took := time.Since(began)
+	took := time.Since(start)
 	if err != nil {
 		t.Errorf("%s answers after %s: %s (%s)", node, took, err, directory.KindOf(err))
 	}
@@ -180,33 +180,33 @@ func (l *shrinkingLoad) try(t *testing.T, node string, request func() error) {
 	l.slowest = max(l.slowest, took)
 }
 
-func (l *shrinkingLoad) end(node int) {
+func (l *shrinkingLoad) stopNode(node int) {
 	l.stop[node]()
 	l.work[node].Wait()
 }
 
-// leavesSoon takes a removed node out after a moment in which it hears of that, as it does in the half minute that it really has.
-func leavesSoon(_ int, config *cluster.Config) { config.Timing.Leave = 2 * time.Second }
+// useShortLeave takes a removed node out after a moment in which it hears of that, as it does in the half minute that it really has.
+func useShortLeave(_ int, config *cluster.Config) { config.Timing.Leave = 2 * time.Second }
 
 // A removed node answers requests at once with the reason, instead of looking for a leader.
-func TestRemoved_answersAtOnce(t *testing.T) {
-	c := clustertest.New(t, 3, clustertest.Options{Configure: leavesSoon})
+func TestRemove_nodeRejectsRequestsImmediately(t *testing.T) {
+	c := clustertest.New(t, 3, clustertest.Options{Configure: useShortLeave})
 	c.WaitIdle()
-	gone := c.Followers()[0]
-	if err := c.Node(gone).Remove(t.Context(), c.Name(gone), "operator"); err != nil {
+	removed := c.Followers()[0]
+	if err := c.Node(removed).Remove(t.Context(), c.Name(removed), "operator"); err != nil {
 		t.Fatal(err)
 	}
-	clustertest.Eventually(t, "the removed node has no leader", func() bool { return c.Node(gone).Status().Leader == "" }, nil)
-	began := time.Now()
-	_, writeErr := c.Node(gone).Propose(t.Context(), clustertest.CreateOrganization(1))
-	_, readErr := c.Node(gone).View(t.Context(), state.Confirmed())
-	_, localErr := c.Node(gone).View(t.Context(), state.Local())
+	clustertest.Eventually(t, "the removed node has no leader", func() bool { return c.Node(removed).Status().Leader == "" }, nil)
+	start := time.Now()
+	_, writeErr := c.Node(removed).Propose(t.Context(), clustertest.CreateOrganization(1))
+	_, readErr := c.Node(removed).View(t.Context(), state.Confirmed())
+	_, localErr := c.Node(removed).View(t.Context(), state.Local())
 	for _, err := range []error{writeErr, readErr, localErr} {
 		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), "removed") {
 			t.Errorf("the removed node answers %v", err)
 		}
 	}
-	if took := time.Since(began); took > time.Second {
+	if took := time.Since(start); took > time.Second {
 		t.Errorf("it took %s", took)
 	}
 }

@@ -52,23 +52,23 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 	if err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
-	if err := errors.Join(config.checkMember(view), ctx.Err()); err != nil {
+	if err := errors.Join(config.checkNotRemoved(view), ctx.Err()); err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
-	if err := config.writeRestored(config.quiet(view).Snapshot); err != nil {
+	if err := config.writeRestored(config.withQuietMode(view).Snapshot); err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
 	return summary, nil
 }
 
-// quiet marks a restored ledger as that of a region that no operator has confirmed yet (Node.Quiet).
-func (c Config) quiet(view *state.View) *state.View {
+// withQuietMode marks a restored ledger as that of a region that no operator has confirmed yet (Node.Quiet).
+func (c Config) withQuietMode(view *state.View) *state.View {
 	return view.WithQuiet(directory.Time(c.Now().UnixMicro()))
 }
 
-// checkMember refuses to found a region again with a node that was removed from it: the others would refuse it.
-func (c Config) checkMember(view *state.View) error {
-	if name := c.Credentials.Identity().Node; view.Removed(name) {
+// checkNotRemoved refuses to found a region again with a node that was removed from it: the others would refuse it.
+func (c Config) checkNotRemoved(view *state.View) error {
+	if name := c.Credentials.Identity().Node; view.IsNodeRemoved(name) {
 		return fmt.Errorf("%s was removed from the region: restore with the certificate of another node, or of a new one", name)
 	}
 	return nil
@@ -76,7 +76,7 @@ func (c Config) checkMember(view *state.View) error {
 
 // checkEmpty refuses to restore over data. It accepts the files of a stopped node that only waited for a cluster.
 func (c Config) checkEmpty() error {
-	if storage.Unused(c.DataDir, c.Credentials.Identity()) {
+	if storage.IsUnused(c.DataDir, c.Credentials.Identity()) {
 		return nil
 	}
 	entries, err := os.ReadDir(c.DataDir)
@@ -113,37 +113,37 @@ func (c Config) checkSeedsLost(ctx context.Context) error {
 	link := peer.NewLink(peer.Config{
 		Self: self, Credentials: c.Credentials, Listener: listener, Dial: c.Dial, Resolve: c.Resolve, Logger: c.Logger,
 	})
-	m := &membership{config: c, self: self, link: link, callers: peer.NewCallers(link)}
+	m := &membership{config: c, self: self, link: link, callers: peer.NewClient(link)}
 	defer m.callers.Wait()
 	defer link.Fence()
 	for _, seed := range c.Seeds {
 		if seed == c.Advertise {
 			continue
 		}
-		if i, err := m.meet(ctx, seed); err == nil && i.members > 0 {
-			return fmt.Errorf("%s at %s runs and holds data of this region: let this node join it, or stop it and empty its data directory", peer.NodeName(i.self.ID), seed)
+		if hello, err := m.hello(ctx, seed); err == nil && hello.members > 0 {
+			return fmt.Errorf("%s at %s runs and holds data of this region: let this node join it, or stop it and empty its data directory", peer.NodeName(hello.self.ID), seed)
 		}
 	}
 	return ctx.Err()
 }
 
 // writeRestored makes the data directory.
-func (c Config) writeRestored(ledger func(io.Writer) error) error {
+func (c Config) writeRestored(writeLedger func(io.Writer) error) error {
 	disk, err := c.openDisk(c.DataDir)
 	if err != nil {
 		return err
 	}
-	record, err := c.adoptUnused(disk, ledger)
+	nodeFile, err := c.initUnusedDisk(disk, writeLedger)
 	if err := errors.Join(err, disk.Close()); err != nil {
 		return err
 	}
-	return record.Write(c.DataDir)
+	return nodeFile.Write(c.DataDir)
 }
 
-// adoptUnused is adopt for a disk without data. It checks that again under the directory's lock, because a supervisor may have run the
+// initUnusedDisk is adopt for a disk without data. It checks that again under the directory's lock, because a supervisor may have run the
 // node while the backup was read.
-func (c Config) adoptUnused(disk *storage.Storage, ledger func(io.Writer) error) (storage.NodeFile, error) {
-	next, _, err := disk.Beyond()
+func (c Config) initUnusedDisk(disk *storage.Storage, writeLedger func(io.Writer) error) (storage.NodeFile, error) {
+	next, _, err := disk.NextIndexAndTerm()
 	if err != nil {
 		return storage.NodeFile{}, err
 	}
@@ -153,7 +153,7 @@ func (c Config) adoptUnused(disk *storage.Storage, ledger func(io.Writer) error)
 	if err := storage.SuspendNodeFile(c.DataDir); err != nil {
 		return storage.NodeFile{}, err
 	}
-	return c.adopt(disk, ledger)
+	return c.initFromLedger(disk, writeLedger)
 }
 
 // openDisk opens a data directory outside of a node.
@@ -169,33 +169,33 @@ func (c Config) openDisk(dir string) (*storage.Storage, error) {
 	})
 }
 
-// adopt turns a ledger into the snapshot of a new cluster whose only member is this node, with a new incarnation, and returns
+// initFromLedger turns a ledger into the snapshot of a new cluster whose only member is this node, with a new incarnation, and returns
 // its node.json. Write node.json last: without it, no node starts on an incomplete directory. The snapshot replaces everything
 // before it, its term is one in which nobody can have voted, and the log is empty, so every node that joins receives the
 // snapshot.
-func (c Config) adopt(disk *storage.Storage, ledger func(io.Writer) error) (storage.NodeFile, error) {
+func (c Config) initFromLedger(disk *storage.Storage, writeLedger func(io.Writer) error) (storage.NodeFile, error) {
 	identity := c.Credentials.Identity()
-	record := storage.NewNodeFile(identity)
-	self := peer.Address{ID: peer.NewServerID(identity.Node, record.Incarnation), Host: c.Advertise}
+	nodeFile := storage.NewNodeFile(identity)
+	self := peer.Address{ID: peer.NewServerID(identity.Node, nodeFile.Incarnation), Host: c.Advertise}
 	member := raft.Server{Suffrage: raft.Voter, ID: self.ID, Address: self.Server()}
-	index, term, err := disk.Beyond()
+	index, term, err := disk.NextIndexAndTerm()
 	if err != nil {
-		return record, err
+		return nodeFile, err
 	}
-	_, speller := raft.NewInmemTransport(member.Address) // spells addresses in the snapshot's meta.json, no more
+	_, encoder := raft.NewInmemTransport(member.Address) // spells addresses in the snapshot's meta.json, no more
 	configuration := raft.Configuration{Servers: []raft.Server{member}}
-	sink, err := disk.Snapshots.Create(raft.SnapshotVersionMax, index, term, configuration, index, speller)
+	sink, err := disk.Snapshots.Create(raft.SnapshotVersionMax, index, term, configuration, index, encoder)
 	if err != nil {
-		return record, err
+		return nodeFile, err
 	}
-	if err := ledger(sink); err != nil {
-		return record, errors.Join(err, sink.Cancel())
+	if err := writeLedger(sink); err != nil {
+		return nodeFile, errors.Join(err, sink.Cancel())
 	}
 	if err := sink.Close(); err != nil {
-		return record, err
+		return nodeFile, err
 	}
 	if err := disk.Stable.SetUint64([]byte(storage.CurrentTerm), term); err != nil {
-		return record, err
+		return nodeFile, err
 	}
-	return record, disk.Logs.DeleteRange(0, index)
+	return nodeFile, disk.Logs.DeleteRange(0, index)
 }

@@ -16,8 +16,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// backupOf makes a cluster of n nodes with a few organizations, and a backup of it.
-func backupOf(t *testing.T, n int, options clustertest.Options) (c *clustertest.Cluster, backup []byte, digest string) {
+// newClusterWithBackup makes a cluster of n nodes with a few organizations, and a backup of it.
+func newClusterWithBackup(t *testing.T, n int, options clustertest.Options) (c *clustertest.Cluster, backup []byte, digest string) {
 	t.Helper()
 	c = clustertest.New(t, n, options)
 	c.WaitIdle()
@@ -25,7 +25,7 @@ func backupOf(t *testing.T, n int, options clustertest.Options) (c *clustertest.
 		propose(t, c.Node(i%n), clustertest.CreateOrganization(i))
 	}
 	var out bytes.Buffer
-	if err := c.Node(n-1).Backup(&out, view(t, c.Node(n-1))); err != nil {
+	if err := c.Node(n-1).Backup(&out, confirmedView(t, c.Node(n-1))); err != nil {
 		t.Fatal(err)
 	}
 	_, digest = c.Node(n - 1).Digest()
@@ -39,8 +39,8 @@ func killAll(c *clustertest.Cluster) {
 }
 
 // All nodes are lost; one is restored, and the others, although they expect to found a cluster, wait for it and join it.
-func TestRestore_refoundsTheRegion(t *testing.T) {
-	c, backup, digest := backupOf(t, 3, clustertest.Options{})
+func TestRestore_recoversTheRegion(t *testing.T) {
+	c, backup, digest := newClusterWithBackup(t, 3, clustertest.Options{})
 	killAll(c)
 	for i := range 3 {
 		c.Wipe(i)
@@ -70,7 +70,7 @@ func TestRestore_refoundsTheRegion(t *testing.T) {
 		}
 		return voters == 3
 	}, func() any { return c.Node(1).Members() })
-	c.SameDigests()
+	c.WaitSameDigests()
 	for i := range 3 {
 		if _, got := c.Node(i).Digest(); got != digest {
 			t.Errorf("node %d has digest %s after the restore, want %s", i, got, digest)
@@ -81,14 +81,14 @@ func TestRestore_refoundsTheRegion(t *testing.T) {
 	propose(t, c.Node(2), clustertest.CreateOrganization(11))
 	c.Start(1)
 	c.WaitReady()
-	if !has(t, c.Node(1), 0) || !has(t, c.Node(1), 11) {
+	if !hasOrganization(t, c.Node(1), 0) || !hasOrganization(t, c.Node(1), 11) {
 		t.Error("the restored node lost writes")
 	}
 }
 
 // Two nodes with empty directories that expect only each other found nothing while a seed is silent.
 func TestRestore_foundersWaitForEverySeed(t *testing.T) {
-	c, backup, _ := backupOf(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) { config.BootstrapExpect = 2 }})
+	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) { config.BootstrapExpect = 2 }})
 	killAll(c)
 	for i := range 3 {
 		c.Wipe(i)
@@ -104,7 +104,7 @@ func TestRestore_foundersWaitForEverySeed(t *testing.T) {
 		c.Start(i)
 		c.WaitReady()
 		for _, other := range others {
-			if !has(t, c.Node(other), 9) {
+			if !hasOrganization(t, c.Node(other), 9) {
 				t.Errorf("node %d does not hold what was restored on node %d", other, i)
 			}
 		}
@@ -115,37 +115,37 @@ func TestRestore_foundersWaitForEverySeed(t *testing.T) {
 	}
 }
 
-func TestRestore_refuses(t *testing.T) {
-	c, backup, _ := backupOf(t, 3, clustertest.Options{})
-	refused := func(t *testing.T, config cluster.Config, backup []byte, words string) {
+func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
+	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{})
+	wantError := func(t *testing.T, config cluster.Config, backup []byte, want string) {
 		t.Helper()
-		if _, err := cluster.Restore(t.Context(), config, bytes.NewReader(backup)); err == nil || !strings.Contains(err.Error(), words) {
-			t.Errorf("answered %v, want %q", err, words)
+		if _, err := cluster.Restore(t.Context(), config, bytes.NewReader(backup)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("answered %v, want %q", err, want)
 		}
 	}
-	elsewhere := func() cluster.Config {
+	newDirConfig := func() cluster.Config {
 		config := c.Config(1)
 		config.DataDir = filepath.Join(t.TempDir(), "data")
 		return config
 	}
-	refused(t, elsewhere(), backup, "address already in use") // the node itself runs
+	wantError(t, newDirConfig(), backup, "address already in use") // the node itself runs
 	c.Kill(1)
-	refused(t, elsewhere(), backup, "runs and holds data of this region")
+	wantError(t, newDirConfig(), backup, "runs and holds data of this region")
 	killAll(c)
-	refused(t, c.Config(1), backup, "is not empty")
+	wantError(t, c.Config(1), backup, "is not empty")
 
-	config := elsewhere()
+	config := newDirConfig()
 	config.Seeds = []string{"127.0.0.1:1", "127.0.0.1:2"}
-	refused(t, config, backup, "not among its seeds")
-	config = elsewhere()
+	wantError(t, config, backup, "not among its seeds")
+	config = newDirConfig()
 	config.Keyring = seal.GenerateKeyring()
-	refused(t, config, backup, "add the key "+c.Keyring.ActiveID())
+	wantError(t, config, backup, "add the key "+c.Keyring.ActiveID())
 	damaged := bytes.Clone(backup)
 	damaged[len(damaged)/2] ^= 1
-	refused(t, elsewhere(), damaged, "not authentic")
-	refused(t, elsewhere(), backup[:len(backup)-1], "")
-	config = elsewhere()
-	refused(t, config, nil, "cut")
+	wantError(t, newDirConfig(), damaged, "not authentic")
+	wantError(t, newDirConfig(), backup[:len(backup)-1], "")
+	config = newDirConfig()
+	wantError(t, config, nil, "cut")
 	if _, err := os.Stat(config.DataDir); !os.IsNotExist(err) {
 		t.Error("a refused restore left a directory")
 	}
@@ -155,18 +155,18 @@ func TestRestore_refuses(t *testing.T) {
 	other.Wipe(0)
 	config = other.Config(0)
 	config.Keyring = c.Keyring
-	refused(t, config, backup, `region "test"`)
+	wantError(t, config, backup, `region "test"`)
 	twin := clustertest.New(t, 1, clustertest.Options{}) // of the same region, founded anew
 	killAll(twin)
 	twin.Wipe(0)
 	config = twin.Config(0)
 	config.Keyring = c.Keyring
-	refused(t, config, backup, "only into its own cluster")
+	wantError(t, config, backup, "only into its own cluster")
 }
 
 // An interrupted restore leaves a directory that no node starts on, and that is not restored into.
-func TestRestore_interrupted(t *testing.T) {
-	c, backup, _ := backupOf(t, 1, clustertest.Options{})
+func TestRestore_interruptedDirectoryIsRejected(t *testing.T) {
+	c, backup, _ := newClusterWithBackup(t, 1, clustertest.Options{})
 	killAll(c)
 	c.Wipe(0)
 	config := c.Config(0)
@@ -191,10 +191,10 @@ func TestRemove_keepsAMajority(t *testing.T) {
 	leader := c.Leader()
 	dead, healthy := (leader+1)%3, (leader+2)%3
 	c.Kill(dead)
-	for _, asked := range []int{leader, healthy} {
+	for _, via := range []int{leader, healthy} {
 		for _, leaving := range []int{leader, healthy} {
-			if err := c.Node(asked).Remove(t.Context(), c.Name(leaving), "operator"); directory.KindOf(err) != directory.KindConflict {
-				t.Errorf("%s asked to remove %s with %s down: %v", c.Name(asked), c.Name(leaving), c.Name(dead), err)
+			if err := c.Node(via).Remove(t.Context(), c.Name(leaving), "operator"); directory.KindOf(err) != directory.KindConflict {
+				t.Errorf("%s asked to remove %s with %s down: %v", c.Name(via), c.Name(leaving), c.Name(dead), err)
 			}
 		}
 	}
@@ -216,7 +216,7 @@ func TestRemove_keepsAMajority(t *testing.T) {
 	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
 }
 
-func TestHandOver_throughAnyNode(t *testing.T) {
+func TestHandOver_worksOnAnyNode(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	for i := range 3 {
@@ -229,8 +229,8 @@ func TestHandOver_throughAnyNode(t *testing.T) {
 	}
 }
 
-func TestVerifyBackup_saysWhatItHolds(t *testing.T) {
-	c, backup, digest := backupOf(t, 1, clustertest.Options{})
+func TestVerifyBackup_returnsSummary(t *testing.T) {
+	c, backup, digest := newClusterWithBackup(t, 1, clustertest.Options{})
 	summary, err := storage.VerifyBackup(bytes.NewReader(backup), c.Keyring)
 	if err != nil {
 		t.Fatal(err)

@@ -73,14 +73,14 @@ func TestRead_yourWritesWhileLeadershipMoves(t *testing.T) {
 			go func() { _ = c.Node(leader).TransferLeadership(context.Background()) }()
 		}
 		propose(t, c.Node(round%3), clustertest.CreateOrganization(round))
-		if reader := (round + 1 + round/3%2) % 3; !has(t, c.Node(reader), round) {
+		if reader := (round + 1 + round/3%2) % 3; !hasOrganization(t, c.Node(reader), round) {
 			t.Fatalf("node %d does not see write %d of node %d", reader, round, round%3)
 		}
 	}
-	c.SameDigests()
+	c.WaitSameDigests()
 }
 
-func TestRead_atLeastWaitsForTheNodesOwnApply(t *testing.T) {
+func TestRead_atLeastWaitsForLocalApply(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	result := propose(t, c.Node(0), clustertest.CreateOrganization(1))
@@ -118,7 +118,7 @@ func TestRead_cutOffNodeRefusesLocalViews(t *testing.T) {
 }
 
 // Deadlines are in the ledger's time, so nodes whose clocks differ by hours can still write.
-func TestPropose_skewedClocks(t *testing.T) {
+func TestPropose_toleratesSkewedClocks(t *testing.T) {
 	skews := []time.Duration{0, time.Hour, -time.Hour}
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(node int, config *cluster.Config) {
 		config.Now = func() time.Time { return time.Now().Add(skews[node]) }
@@ -151,7 +151,7 @@ func TestPropose_skewedClocks(t *testing.T) {
 	}
 }
 
-func TestPropose_tooLarge(t *testing.T) {
+func TestPropose_rejectsOversizedCommand(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
 	_, err := c.Node(0).Propose(t.Context(), clustertest.RenameOrganization(1, strings.Repeat("x", 2<<20)))
@@ -160,11 +160,11 @@ func TestPropose_tooLarge(t *testing.T) {
 	}
 }
 
-func TestPropose_clientThatHangsUpDoesNotStopTheWrite(t *testing.T) {
+func TestPropose_cancellationDoesNotStopTheWrite(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	ctx, hangUp := context.WithCancel(t.Context())
-	hangUp()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
 	if _, err := c.Node(c.Followers()[0]).Propose(ctx, clustertest.CreateOrganization(1)); err != nil {
 		t.Errorf("write of a client that has hung up: %v", err)
 	}
@@ -189,10 +189,10 @@ func TestRestart_fromSnapshotAndCompactedLog(t *testing.T) {
 	}, nil)
 	c.Start(absent) // too far behind for the log: gets the snapshot
 	c.WaitReady()
-	if !has(t, c.Node(absent), 119) {
+	if !hasOrganization(t, c.Node(absent), 119) {
 		t.Error("the node that was away did not catch up")
 	}
-	c.SameDigests()
+	c.WaitSameDigests()
 	for _, i := range c.Running() { // and everything at once from disk
 		c.Kill(i)
 	}
@@ -201,15 +201,15 @@ func TestRestart_fromSnapshotAndCompactedLog(t *testing.T) {
 	}
 	c.WaitReady()
 	for i := range 3 {
-		if !has(t, c.Node(i), 0) || !has(t, c.Node(i), 119) {
+		if !hasOrganization(t, c.Node(i), 0) || !hasOrganization(t, c.Node(i), 119) {
 			t.Errorf("node %d lost writes over the restart", i)
 		}
 	}
-	c.SameDigests()
+	c.WaitSameDigests()
 }
 
 // A log that takes long to apply again leads to a snapshot, and a snapshot that takes long to fewer of them.
-func TestSnapshot_byCost(t *testing.T) {
+func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.SnapshotCost = 1
 		config.SnapshotInterval = 20 * time.Millisecond
@@ -261,7 +261,7 @@ func TestMembership_joinPromoteWipeRemove(t *testing.T) {
 	}
 	voters(4)
 	c.WaitReady()
-	if !has(t, c.Node(joined), 1) {
+	if !hasOrganization(t, c.Node(joined), 1) {
 		t.Error("the new member does not hold the ledger")
 	}
 
@@ -290,25 +290,25 @@ func TestMembership_joinPromoteWipeRemove(t *testing.T) {
 
 // A follower may apply a committed entry before the leader does, and show it to a reader; the leader must then not answer a
 // read index from a state without it. It waits while a command may be on its way to its own state, and no longer.
-func TestReadIndex_leaderBehindItsCommitIndex(t *testing.T) {
+func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
 	propose(t, c.Node(0), clustertest.CreateOrganization(1))
 
 	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if err := c.Node(0).LeadBehind(short, func() bool { return true }); err == nil {
+	if err := c.Node(0).ReadIndexFromEmptyState(short, func() bool { return true }); err == nil {
 		t.Error("the leader answered from a state that lacks what is committed")
 	}
-	looks := 0
-	underWay := func() bool { looks++; return looks < 3 }
-	if err := c.Node(0).LeadBehind(t.Context(), underWay); err != nil || looks != 3 {
-		t.Errorf("with nothing under way any more: %v after %d looks", err, looks)
+	checks := 0
+	hasPending := func() bool { checks++; return checks < 3 }
+	if err := c.Node(0).ReadIndexFromEmptyState(t.Context(), hasPending); err != nil || checks != 3 {
+		t.Errorf("with nothing under way any more: %v after %d looks", err, checks)
 	}
 }
 
 // A survey tells a member that runs from one that does not, and a node that was removed says so.
-func TestSurvey(t *testing.T) {
+func TestSurvey_reportsDownNodes(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	leader, down := c.Leader(), c.Followers()[0]
@@ -330,14 +330,14 @@ func TestSurvey(t *testing.T) {
 	}, func() any { return states() })
 	c.Start(down)
 	c.WaitReady()
-	gone := c.Followers()[0]
-	if err := c.Node(leader).Remove(t.Context(), c.Name(gone), "operator"); err != nil {
+	removed := c.Followers()[0]
+	if err := c.Node(leader).Remove(t.Context(), c.Name(removed), "operator"); err != nil {
 		t.Fatalf("remove: %v", err)
 	}
 	clustertest.Eventually(t, "the removed node says so", func() bool {
-		err := c.Node(gone).Ready()
+		err := c.Node(removed).Ready()
 		return err != nil && (strings.Contains(err.Error(), "removed") || strings.Contains(err.Error(), "nothing confirmed"))
-	}, func() any { return c.Node(gone).Ready() })
+	}, func() any { return c.Node(removed).Ready() })
 }
 
 // The leader removes itself by handing over first.
@@ -367,7 +367,7 @@ func TestRegion_wrongRegionIsRefused(t *testing.T) {
 		}
 	}})
 	clustertest.Eventually(t, "the eu node refuses the us node", func() bool {
-		return counter(t, eu.Node(0), "domicile_cluster_refused_peers_total") > 0
+		return metricValue(t, eu.Node(0), "domicile_cluster_refused_peers_total") > 0
 	}, nil)
 	if n := len(us.Node(0).Members()); n != 0 {
 		t.Errorf("the us node became a member: %d", n)
@@ -396,7 +396,7 @@ func TestBackup_holdsNoPlainText(t *testing.T) {
 	propose(t, c.Node(0), clustertest.CreateOrganization(0))
 	propose(t, c.Node(0), clustertest.RenameOrganization(0, "canary-7f3a"))
 	var backup bytes.Buffer
-	if err := c.Node(0).Backup(&backup, view(t, c.Node(0))); err != nil {
+	if err := c.Node(0).Backup(&backup, confirmedView(t, c.Node(0))); err != nil {
 		t.Fatalf("backup: %v", err)
 	}
 	c.Stop(0)

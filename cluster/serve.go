@@ -19,20 +19,20 @@ import (
 
 // What a node asks of another one. Kinds are append-only, as released nodes know them.
 const (
-	callHello    peer.Kind = 1  // who are you, and what do you know of a cluster → introduction
-	callPropose  peer.Kind = 2  // remaining milliseconds, trace, command → verdict
-	callIndex    peer.Kind = 3  // read index → readIndex
-	callTerm     peer.Kind = 4  // → the current term
-	callLost     peer.Kind = 5  // have you, too, lost this leader → bool, last index
-	callJoin     peer.Kind = 6  // make me a member → empty
-	callRemove   peer.Kind = 7  // remove a member → empty
-	callProgress peer.Kind = 8  // nothing, or a command to apply first → progress
-	callHandOver peer.Kind = 9  // hand leadership over → empty
-	callSilence  peer.Kind = 10 // how long has this member not been confirmed → nanoseconds
-	callSignOff  peer.Kind = 11 // this node serves nobody any more → empty
-	callDescribe peer.Kind = 12 // a position → what Config.Describe says
-	callChecksum peer.Kind = 13 // subject, the caller's checkpoint → whether known, checksum at that index
-	callKeep     peer.Kind = 14 // server id, actor → empty
+	callHello           peer.Kind = 1  // who are you, and what do you know of a cluster → introduction
+	callPropose         peer.Kind = 2  // remaining milliseconds, trace, command → verdict
+	callIndex           peer.Kind = 3  // read index → readIndex
+	callTerm            peer.Kind = 4  // → the current term
+	callLost            peer.Kind = 5  // have you, too, lost this leader → bool, last index
+	callJoin            peer.Kind = 6  // make me a member → empty
+	callRemove          peer.Kind = 7  // remove a member → empty
+	callProgress        peer.Kind = 8  // nothing, or a command to apply first → progress
+	callHandOver        peer.Kind = 9  // hand leadership over → empty
+	callConfirmationAge peer.Kind = 10 // how long has this member not been confirmed → nanoseconds
+	callSignOff         peer.Kind = 11 // this node serves nobody any more → empty
+	callDescribe        peer.Kind = 12 // a position → what Config.Describe says
+	callChecksum        peer.Kind = 13 // subject, the caller's checkpoint → whether known, checksum at that index
+	callKeep            peer.Kind = 14 // server id, actor → empty
 )
 
 // session serves one peer's calls.
@@ -44,28 +44,28 @@ type session struct {
 	signedOff atomic.Bool
 }
 
-// slowHandlers answer calls that may wait, each on a goroutine of its own. The quick ones are in session.handle.
+// slowHandlers answer calls that may wait, each on a goroutine of its own. The quick ones are in session.handleFast.
 var slowHandlers = map[peer.Kind]func(*session, context.Context, *wire.Reader, *wire.Writer) error{
-	callHello:    (*session).hello,
-	callIndex:    (*session).index,
-	callLost:     (*session).lost,
-	callJoin:     (*session).join,
-	callRemove:   (*session).remove,
-	callProgress: (*session).progress,
-	callDescribe: (*session).describe,
-	callHandOver: (*session).handOver,
-	callSilence:  (*session).silence,
-	callSignOff:  (*session).signOff,
-	callChecksum: (*session).checksum,
-	callKeep:     (*session).keep,
+	callHello:           (*session).handleHello,
+	callIndex:           (*session).handleReadIndex,
+	callLost:            (*session).handleLeaderLost,
+	callJoin:            (*session).handleJoin,
+	callRemove:          (*session).handleRemove,
+	callProgress:        (*session).handleProgress,
+	callDescribe:        (*session).handleDescribe,
+	callHandOver:        (*session).handleHandOver,
+	callConfirmationAge: (*session).handleConfirmationAge,
+	callSignOff:         (*session).handleSignOff,
+	callChecksum:        (*session).handleChecksum,
+	callKeep:            (*session).handleKeep,
 }
 
 // maxSlowCalls bounds how many slow calls one peer may have under way.
 const maxSlowCalls = 256
 
-// bar is what a node hears that may not call this one; nil: it may.
-func (n *Node) bar(from peer.Address) []byte {
-	if err := n.members.bars(from); err != nil {
+// rejectRemovedPeer is what a node hears that may not call this one; nil: it may.
+func (n *Node) rejectRemovedPeer(from peer.Address) []byte {
+	if err := n.members.checkNotRemoved(from); err != nil {
 		return encodeFailure(err)
 	}
 	return nil
@@ -87,7 +87,7 @@ func (n *Node) serveCalls(ctx context.Context, from peer.Conn) {
 		if err != nil {
 			break
 		}
-		if s.handle(f) {
+		if s.handleFast(f) {
 			continue
 		}
 		slots <- struct{}{}
@@ -101,24 +101,24 @@ func (n *Node) serveCalls(ctx context.Context, from peer.Conn) {
 	work.Wait()
 }
 
-// handle answers, or starts, the calls that never block, which are the most frequent ones.
-func (s *session) handle(f peer.Frame) bool {
+// handleFast answers, or starts, the calls that never block, which are the most frequent ones.
+func (s *session) handleFast(f peer.Frame) bool {
 	switch f.Kind {
 	case callPropose:
-		s.propose(f)
+		s.handlePropose(f)
 	case callTerm:
 		var w wire.Writer
 		w.Uint(s.node.raft.CurrentTerm())
-		_ = s.outbox.Send(s.peer, peer.Answer, f.Number, []byte{byte(verdictDone)}, w.Bytes())
+		_ = s.outbox.Send(s.peer, peer.KindResponse, f.Number, []byte{byte(statusOK)}, w.Bytes())
 	case callIndex:
-		index, ok := s.node.reads.leadNow()
+		index, ok := s.node.reads.tryLocalReadIndex()
 		if !ok {
 			return false
 		}
-		s.confirm(index.term)
-		w := wire.NewWriter([]byte{byte(verdictDone)})
+		s.recordConfirmation(index.term)
+		w := wire.NewWriter([]byte{byte(statusOK)})
 		index.encode(w)
-		_ = s.outbox.Send(s.peer, peer.Answer, f.Number, w.Bytes())
+		_ = s.outbox.Send(s.peer, peer.KindResponse, f.Number, w.Bytes())
 	default:
 		return false
 	}
@@ -126,21 +126,21 @@ func (s *session) handle(f peer.Frame) bool {
 }
 
 func (s *session) handleSlow(ctx context.Context, f peer.Frame) {
-	w := wire.NewWriter([]byte{byte(verdictDone)})
+	w := wire.NewWriter([]byte{byte(statusOK)})
 	handler, ok := slowHandlers[f.Kind]
 	err := fmt.Errorf("call %d is unknown to this release", f.Kind)
 	if ok {
 		err = handler(s, ctx, wire.NewReader(string(f.Body)), w)
 	}
 	if err != nil {
-		_ = s.outbox.Put(peer.Answer, f.Number, encodeFailure(err))
+		_ = s.outbox.Put(peer.KindResponse, f.Number, encodeFailure(err))
 		return
 	}
-	_ = s.outbox.Put(peer.Answer, f.Number, w.Bytes())
+	_ = s.outbox.Put(peer.KindResponse, f.Number, w.Bytes())
 }
 
-// propose queues a forwarded command. A node that does not lead refuses it: no command makes a second hop.
-func (s *session) propose(f peer.Frame) {
+// handlePropose queues a forwarded command. A node that does not lead refuses it: no command makes a second hop.
+func (s *session) handlePropose(f peer.Frame) {
 	r := wire.NewReader(string(f.Body[:min(len(f.Body), maxPreamble)]))
 	remaining := time.Duration(r.Uint()) * time.Millisecond
 	traced := r.Bool()
@@ -151,64 +151,64 @@ func (s *session) propose(f peer.Frame) {
 		parent.TraceFlags, parent.Remote = trace.FlagsSampled, true
 	}
 	if r.Err() != nil {
-		_ = s.outbox.Put(peer.Answer, f.Number, encodeFailure(r.Err()))
+		_ = s.outbox.Put(peer.KindResponse, f.Number, encodeFailure(r.Err()))
 		return
 	}
 	preamble := min(len(f.Body), maxPreamble) - r.Len()
 	p := &proposal{
-		command:  f.Body[preamble:],
-		deadline: time.Now().Add(remaining),
-		answer:   &remoteAnswer{outbox: s.outbox, number: f.Number},
+		command:   f.Body[preamble:],
+		deadline:  time.Now().Add(remaining),
+		responder: &remoteResponder{outbox: s.outbox, number: f.Number},
 	}
 	if traced {
 		ctx := trace.ContextWithSpanContext(context.Background(), trace.NewSpanContext(parent))
 		_, p.span = s.node.config.Tracer.Start(ctx, "cluster.commit", trace.WithSpanKind(trace.SpanKindServer))
 	}
 	s.node.metrics.forwardedIn.Inc()
-	if err := s.node.admit(p, true); err != nil {
-		_ = s.outbox.Put(peer.Answer, f.Number, encodeFailure(err))
+	if err := s.node.enqueue(p, true); err != nil {
+		_ = s.outbox.Put(peer.KindResponse, f.Number, encodeFailure(err))
 	}
 }
 
-// remoteAnswer sends a command's result back to the node that forwarded it.
-type remoteAnswer struct {
+// remoteResponder sends a command's result back to the node that forwarded it.
+type remoteResponder struct {
 	outbox *peer.Outbox
 	number uint32
 }
 
-func (a *remoteAnswer) answer(result command.Result, err error) {
+func (a *remoteResponder) respond(result command.Result, err error) {
 	if err != nil {
-		_ = a.outbox.Put(peer.Answer, a.number, encodeFailure(err))
+		_ = a.outbox.Put(peer.KindResponse, a.number, encodeFailure(err))
 		return
 	}
 	w := wire.NewWriter(make([]byte, 0, 64))
-	w.Fixed([]byte{byte(verdictDone)})
+	w.Fixed([]byte{byte(statusOK)})
 	result.Encode(w)
-	_ = a.outbox.Put(peer.Answer, a.number, w.Bytes())
+	_ = a.outbox.Put(peer.KindResponse, a.number, w.Bytes())
 }
 
-func (s *session) index(ctx context.Context, _ *wire.Reader, w *wire.Writer) error {
-	index, err := s.node.reads.lead(ctx)
+func (s *session) handleReadIndex(ctx context.Context, _ *wire.Reader, w *wire.Writer) error {
+	index, err := s.node.reads.localReadIndex(ctx)
 	if err != nil {
 		return err
 	}
-	s.confirm(index.term)
+	s.recordConfirmation(index.term)
 	index.encode(w)
 	return nil
 }
 
-// lost answers whether this node, too, finds the leader's process gone, and how far its log reaches.
-func (s *session) lost(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
+// handleLeaderLost answers whether this node, too, finds the leader's process gone, and how far its log reaches.
+func (s *session) handleLeaderLost(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	server := raft.ServerAddress(r.Text())
 	if err := r.Done(); err != nil {
 		return err
 	}
-	w.Bool(s.node.watch.gone(ctx, peer.ParseAddress(server)))
-	w.Uint(s.node.watch.tip(ctx))
+	w.Bool(s.node.watch.isProcessDown(ctx, peer.ParseAddress(server)))
+	w.Uint(s.node.watch.lastIndex(ctx))
 	return nil
 }
 
-func (s *session) remove(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
+func (s *session) handleRemove(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	id, actor := r.Text(), ""
 	if r.Len() > 0 { // releases before v0.6 do not say
 		actor = r.Text()

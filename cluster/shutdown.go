@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// stopPatience bounds the wait for raft to stop: a hung disk must not keep the process.
-const stopPatience = 5 * time.Second
+// raftStopTimeout bounds the wait for raft to stop: a hung disk must not keep the process.
+const raftStopTimeout = 5 * time.Second
 
 // Drain makes Ready fail, so that load balancers stop sending requests here; the node continues to work. To stop a process:
 // Drain, wait a few seconds for the load balancers, stop the HTTP server, then Shutdown.
@@ -21,7 +21,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	n.Drain()
 	n.leaving.Store(true)
 	empty := n.proposals.close()
-	if ctx.Err() == nil && !n.divergence.excluded() {
+	if ctx.Err() == nil && !n.divergence.isExcluded() {
 		if err := n.TransferLeadership(ctx); err != nil {
 			n.logger.Warn("nobody took over leadership", "error", err)
 		}
@@ -30,19 +30,19 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		case <-empty:
 		case <-drain.Done():
 		}
-		n.finishQueue(drain)
+		n.drainQueue(drain)
 		cancel()
 		n.signOff(ctx)
-		n.watch.goodbye()
+		n.watch.sendGoodbye()
 	}
 	return n.close()
 }
 
-// finishQueue waits until the leader's queue, with commands of others, is answered.
-func (n *Node) finishQueue(ctx context.Context) {
+// drainQueue waits until the leader's queue, with commands of others, is answered.
+func (n *Node) drainQueue(ctx context.Context) {
 	ticker := time.NewTicker(5 * time.Millisecond)
 	defer ticker.Stop()
-	for n.batcher.open.Load() > 0 {
+	for n.batcher.pending.Load() > 0 {
 		select {
 		case <-ctx.Done():
 			return
@@ -53,7 +53,7 @@ func (n *Node) finishQueue(ctx context.Context) {
 
 // close stops everything that start has started so far.
 func (n *Node) close() error {
-	var failed error
+	var err error
 	n.stopOnce.Do(func() {
 		close(n.stopped)
 		if n.link != nil {
@@ -65,8 +65,8 @@ func (n *Node) close() error {
 		if n.raft != nil {
 			select {
 			case <-n.stopRaft():
-			case <-time.After(stopPatience):
-				failed = fmt.Errorf("stop raft: %w", context.DeadlineExceeded)
+			case <-time.After(raftStopTimeout):
+				err = fmt.Errorf("stop raft: %w", context.DeadlineExceeded)
 				return // raft still uses the disk: leave it open for the process's end
 			}
 		}
@@ -84,8 +84,8 @@ func (n *Node) close() error {
 			n.link.Wait()
 		}
 		if n.storage != nil {
-			failed = errors.Join(failed, n.storage.Close())
+			err = errors.Join(err, n.storage.Close())
 		}
 	})
-	return failed
+	return err
 }

@@ -52,7 +52,7 @@ func (w *world) write(m *machine) bool {
 	if err == nil {
 		w.clients.record(result.Seq, create.Organization)
 	} else if directory.KindOf(err) == directory.KindConflict {
-		w.violate("%s was applied twice", create.Organization)
+		w.reportViolation("%s was applied twice", create.Organization)
 	}
 	return err == nil
 }
@@ -70,11 +70,11 @@ func (w *world) read(m *machine) bool {
 	}
 	w.clients.record(view.Seq())
 	if view.Seq() < seen {
-		w.violate("%s reads seq %d after a client saw %d", m.name, view.Seq(), seen)
+		w.reportViolation("%s reads seq %d after a client saw %d", m.name, view.Seq(), seen)
 	}
 	for _, id := range acknowledged {
 		if _, ok := view.Organization(id); !ok {
-			w.violate("the acknowledged write of %s is missing on %s", id, m.name)
+			w.reportViolation("the acknowledged write of %s is missing on %s", id, m.name)
 		}
 	}
 	return true
@@ -113,12 +113,12 @@ func (w *world) mustAgree() {
 // mustCompareEqual starts a comparison of the full state, and waits until every node has found all others equal.
 func (w *world) mustCompareEqual() {
 	w.t.Helper()
-	began := time.Now()
+	start := time.Now()
 	w.await("a comparison starts", 10*time.Second, func() bool {
 		leader := w.leader()
 		return leader != nil && leader.node().Compare() == nil
 	})
 	w.await("all nodes compare equal", time.Minute, func() bool {
-		return !slices.ContainsFunc(w.all(), func(m *machine) bool { return m.node() == nil || m.node().Status().Compared.Before(began) })
+		return !slices.ContainsFunc(w.all(), func(m *machine) bool { return m.node() == nil || m.node().Status().Compared.Before(start) })
 	})
 }

@@ -26,24 +26,24 @@ func loseResponses(to *machine, deliver func() bool) fault {
 
 func TestDivergence_voterWhoseResponseWasLostBreaksTheTie(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, odd, witness := w.three()
+		leader, diverged, witness := w.startThreeNodes()
 		log, fork := witness.node().Raft(), leader.node().Raft().LastIndex()+1
 		heal := w.faults.add(loseResponses(witness, func() bool { return log.LastIndex() < fork }))
-		w.forkLog([]*machine{odd})
+		w.forkLog([]*machine{diverged})
 		w.await("the witness has stored the entry", time.Second, func() bool { return log.LastIndex() >= fork })
 		w.kill(witness)
-		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, odd)
+		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, diverged)
 		time.Sleep(time.Second)
 		heal()
 		w.revive(witness)
-		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, odd)
+		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, diverged)
 		w.mustServe(time.Second, leader, witness)
 	})
 }
 
 func TestDivergence_operatorKeepsANodeWhoseResponsesWereLost(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, kept, witness := w.three()
+		leader, kept, witness := w.startThreeNodes()
 		deliver := w.faults.add(dropEntries(func(m message) bool { return m.to == kept.name }))
 		w.forkLog([]*machine{kept})
 		w.kill(witness)
@@ -60,16 +60,16 @@ func TestDivergence_operatorKeepsANodeWhoseResponsesWereLost(t *testing.T) {
 	})
 }
 
-func TestDivergence_keepWorksBesideAVoterWithAFullDisk(t *testing.T) {
+func TestDivergence_keepWorksDespiteAVoterWithAFullDisk(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, odd, full := w.three()
+		leader, diverged, full := w.startThreeNodes()
 		w.faults.add(fullDisk(full))
-		w.forkLog([]*machine{odd})
-		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, odd)
+		w.forkLog([]*machine{diverged})
+		w.awaitDivergence(3*time.Second, directory.DivergenceDisputed, leader, diverged)
 		if err := leader.node().Keep(context.Background(), leader.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
-		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 		w.mustServe(time.Second, leader)
 	})
 }
@@ -77,13 +77,13 @@ func TestDivergence_keepWorksBesideAVoterWithAFullDisk(t *testing.T) {
 func TestDivergence_keepDoesNotWaitForASlowSnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 1 }
-		leader, odd, behind := w.three()
+		leader, diverged, behind := w.startThreeNodes()
 		w.kill(behind)
 		for range 5 {
 			w.mustServe(time.Second, leader)
 		}
-		w.forkLog([]*machine{odd})
-		w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, odd)
+		w.forkLog([]*machine{diverged})
+		w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, diverged)
 		must(leader.node().Raft().Snapshot().Error())
 		time.Sleep(time.Second)
 		w.faults.add(fault{request: func(m message, send func() error) error {
@@ -94,7 +94,7 @@ func TestDivergence_keepDoesNotWaitForASlowSnapshot(t *testing.T) {
 		}})
 		w.revive(behind)
 		time.Sleep(15 * time.Second)
-		if err := odd.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+		if err := diverged.node().Keep(context.Background(), leader.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
 		w.mustRecordKeep(leader, leader)
@@ -105,14 +105,14 @@ func TestDivergence_keepDoesNotWaitForASlowSnapshot(t *testing.T) {
 // Three of five voters run. Demoting the one that still lacks the entry would leave no majority.
 func TestDivergence_keepWaitsForAVoterThatTheMajorityNeeds(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		w.found(5)
+		w.bootstrap(5)
 		leader := w.leader()
 		others := w.without(leader)
-		slow, odd, down := others[0], others[1], others[2:]
+		slow, diverged, down := others[0], others[1], others[2:]
 		w.kill(slow)
 		w.mustServe(time.Second, leader)
-		w.forkLog([]*machine{odd, down[0]})
-		w.awaitDivergence(5*time.Second, directory.DivergenceDisputed, leader, odd)
+		w.forkLog([]*machine{diverged, down[0]})
+		w.awaitDivergence(5*time.Second, directory.DivergenceDisputed, leader, diverged)
 		time.Sleep(time.Second)
 		w.revive(slow)
 		time.Sleep(15 * time.Second)
@@ -123,7 +123,7 @@ func TestDivergence_keepWaitsForAVoterThatTheMajorityNeeds(t *testing.T) {
 		if err := leader.node().Keep(context.Background(), leader.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
-		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 		w.mustServe(time.Second, leader, slow)
 	})
 }

@@ -47,14 +47,14 @@ func (w *world) forkLog(groups ...[]*machine) {
 func (w *world) forkState(m *machine, variant uint64) {
 	w.t.Helper()
 	w.expectDivergence.Store(true)
-	memory := m.node().FSM()
+	stateMachine := m.node().FSM()
 	var before, after bytes.Buffer
-	must(memory.View().Snapshot(&before))
-	changed, err := state.Restore(&before, memory.View().Identity(), command.MaxLevel)
+	must(stateMachine.View().Snapshot(&before))
+	changed, err := state.Restore(&before, stateMachine.View().Identity(), command.MaxLevel)
 	must(err)
 	changed.PutBackup(&directory.Backup{At: 1, Seq: variant})
 	must(changed.Publish().Snapshot(&after))
-	must(memory.Restore(io.NopCloser(&after)))
+	must(stateMachine.Restore(io.NopCloser(&after)))
 }
 
 func (w *world) awaitDivergence(limit time.Duration, want directory.Divergence, machines ...*machine) {
@@ -96,7 +96,7 @@ func (w *world) replace(machines ...*machine) {
 		w.wipe(m)
 		w.revive(m)
 	}
-	w.await("all nodes vote", 30*time.Second, func() bool { return allVote(w) })
+	w.await("all nodes vote", 30*time.Second, func() bool { return areAllVoters(w) })
 }
 
 func (w *world) restart(machines ...*machine) {
@@ -110,42 +110,42 @@ func (w *world) restart(machines ...*machine) {
 
 func TestDivergence_followerIsExcludedWithinASecond(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, odd, third := w.three()
-		w.forkLog([]*machine{odd})
-		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
-		w.mustServeNothing(odd)
+		leader, diverged, third := w.startThreeNodes()
+		w.forkLog([]*machine{diverged})
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
+		w.mustServeNothing(diverged)
 		w.mustServe(time.Second, leader, third)
 		for _, member := range third.node().Survey(context.Background()) {
-			if excluded := member.Divergence == directory.DivergenceExcluded; excluded != (member.Node == odd.name) {
+			if excluded := member.Divergence == directory.DivergenceExcluded; excluded != (member.Node == diverged.name) {
 				w.t.Errorf("member %s has the divergence %q", member.Node, member.Divergence)
 			}
 		}
-		if err := leader.node().HandOver(context.Background(), odd.name); err == nil || !strings.Contains(err.Error(), "is excluded") {
+		if err := leader.node().HandOver(context.Background(), diverged.name); err == nil || !strings.Contains(err.Error(), "is excluded") {
 			w.t.Errorf("transfer to the excluded node: %v", err)
 		}
 
-		last := odd.node().Raft().LastIndex()
-		w.restart(odd)
+		last := diverged.node().Raft().LastIndex()
+		w.restart(diverged)
 		w.mustServe(time.Second, leader)
 		time.Sleep(3 * time.Second)
-		w.mustServeNothing(odd)
-		if now := odd.node().Raft().LastIndex(); now != last {
+		w.mustServeNothing(diverged)
+		if now := diverged.node().Raft().LastIndex(); now != last {
 			w.t.Errorf("the log of the excluded node changed from %d to %d entries", last, now)
 		}
 
-		w.replace(odd)
+		w.replace(diverged)
 		w.mustAgree()
 	})
 }
 
-func TestDivergence_confirmedReadNeverShowsTheOtherEntry(t *testing.T) {
+func TestDivergence_divergedNodeServesNoConfirmedRead(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		_, odd, _ := w.three()
-		w.forkLog([]*machine{odd})
-		if w.read(odd) {
+		_, diverged, _ := w.startThreeNodes()
+		w.forkLog([]*machine{diverged})
+		if w.read(diverged) {
 			w.t.Error("the node that differs served a confirmed read")
 		}
-		if _, err := odd.node().View(context.Background(), state.Local()); err == nil {
+		if _, err := diverged.node().View(context.Background(), state.Local()); err == nil {
 			w.t.Error("it serves local views after it has noticed")
 		}
 	})
@@ -153,10 +153,10 @@ func TestDivergence_confirmedReadNeverShowsTheOtherEntry(t *testing.T) {
 
 func TestDivergence_leaderIsExcludedWithinASecond(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		odd, second, third := w.three()
+		diverged, second, third := w.startThreeNodes()
 		w.forkLog([]*machine{second, third})
-		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
-		w.mustServeNothing(odd)
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
+		w.mustServeNothing(diverged)
 		w.mustServe(3*time.Second, second, third)
 	})
 }
@@ -165,7 +165,7 @@ func TestDivergence_leaderIsExcludedWithinASecond(t *testing.T) {
 func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.expectDivergence.Store(true)
-		_, successor, odd := w.three()
+		_, successor, odd := w.startThreeNodes()
 		view := odd.node().FSM().View()
 		extra := command.Entry{Region: view.Identity().Region, Cluster: view.Identity().Cluster, At: view.At() + 1}
 		w.faults.add(fault{request: func(m message, send func() error) error {
@@ -187,26 +187,26 @@ func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
 // The node's checksum comes from its snapshot alone, because it has no later entry.
 func TestDivergence_isFoundAfterARestartFromASnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		_, odd, _ := w.three()
-		w.forkLog([]*machine{odd})
-		n := odd.node()
+		_, diverged, _ := w.startThreeNodes()
+		w.forkLog([]*machine{diverged})
+		n := diverged.node()
 		for n.FSM().Index() < n.Raft().LastIndex() || n.FSM().Index() < w.leader().node().FSM().Index() {
 			time.Sleep(100 * time.Microsecond)
 		}
 		if err := n.Raft().Snapshot().Error(); err != nil {
 			w.t.Log(err) // It has noticed first. The log then has the entry.
 		}
-		w.kill(odd)
-		must(storage.Exclusion{Incarnation: "another"}.Write(odd.dir))
-		w.revive(odd)
-		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		w.kill(diverged)
+		must(storage.Exclusion{Incarnation: "another"}.Write(diverged.dir))
+		w.revive(diverged)
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 	})
 }
 
 func TestDivergence_installedSnapshotHasACheckpoint(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 1 }
-		leader, lagging, _ := w.three()
+		leader, lagging, _ := w.startThreeNodes()
 		w.kill(lagging)
 		for range 3 {
 			w.mustServe(time.Second, leader)
@@ -222,15 +222,15 @@ func TestDivergence_installedSnapshotHasACheckpoint(t *testing.T) {
 
 func TestDivergence_withoutAMajorityStopsWritesUntilTheOperatorDecides(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, odd, absent := w.three()
+		leader, diverged, absent := w.startThreeNodes()
 		w.kill(absent)
-		w.forkLog([]*machine{odd})
-		w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, odd)
+		w.forkLog([]*machine{diverged})
+		w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, diverged)
 		_, err := leader.node().Propose(context.Background(), clustertest.CreateOrganization(-9))
 		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), "different data") {
 			w.t.Errorf("a write during the dispute: %v", err)
 		}
-		if !w.read(leader) || w.read(odd) {
+		if !w.read(leader) || w.read(diverged) {
 			w.t.Error("reads must go on at the leader, and only there")
 		}
 
@@ -244,20 +244,20 @@ func TestDivergence_withoutAMajorityStopsWritesUntilTheOperatorDecides(t *testin
 
 		// The voter that returns never had the entry. It must not side with whichever node happens to lead.
 		w.faults.clear()
-		if err := leader.node().HandOver(context.Background(), odd.name); err != nil {
+		if err := leader.node().HandOver(context.Background(), diverged.name); err != nil {
 			w.t.Fatal(err)
 		}
 		w.revive(absent)
 		time.Sleep(15 * time.Second)
-		w.awaitDivergence(time.Millisecond, directory.DivergenceDisputed, leader, odd)
+		w.awaitDivergence(time.Millisecond, directory.DivergenceDisputed, leader, diverged)
 		if w.read(absent) {
 			w.t.Error("the voter that is behind serves a read")
 		}
 
-		if err := odd.node().Keep(context.Background(), leader.name, "operator"); err != nil {
+		if err := diverged.node().Keep(context.Background(), leader.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
-		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 		w.mustServe(15*time.Second, leader, absent)
 		w.mustRecordKeep(absent, leader)
 	})
@@ -265,29 +265,29 @@ func TestDivergence_withoutAMajorityStopsWritesUntilTheOperatorDecides(t *testin
 
 func TestDivergence_returningVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, odd, witness := w.three()
-		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == odd.name }))
-		w.forkLog([]*machine{odd})
+		leader, diverged, witness := w.startThreeNodes()
+		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == diverged.name }))
+		w.forkLog([]*machine{diverged})
 		w.kill(witness)
 		heal()
-		w.awaitDivergence(2*time.Second, directory.DivergenceDisputed, leader, odd)
+		w.awaitDivergence(2*time.Second, directory.DivergenceDisputed, leader, diverged)
 		w.revive(witness)
-		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, odd)
+		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, diverged)
 		w.mustServe(time.Second, leader, witness)
 	})
 }
 
 func TestDivergence_slowVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, odd, witness := w.three()
-		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == odd.name }))
-		w.forkLog([]*machine{odd})
+		leader, diverged, witness := w.startThreeNodes()
+		heal := w.faults.add(dropEntries(func(m message) bool { return m.to == diverged.name }))
+		w.forkLog([]*machine{diverged})
 		w.faults.addFor(2*time.Second, dropEntries(func(m message) bool { return m.to == witness.name }))
 		w.clients.requests.Go(func() { w.write(leader) }) // Only the two that differ get this later entry.
 		time.Sleep(20 * time.Millisecond)
 		heal()
-		w.awaitDivergence(2*time.Second, directory.DivergenceDisputed, leader, odd)
-		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, odd)
+		w.awaitDivergence(2*time.Second, directory.DivergenceDisputed, leader, diverged)
+		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, diverged)
 		w.mustServe(time.Second, leader, witness)
 	})
 }
@@ -296,18 +296,18 @@ func TestDivergence_slowVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
 func TestDivergence_keepNeedsOnlyAMajority(t *testing.T) {
 	for _, test := range []struct{ restart, swap bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		simulate(t, 1, func(w *world) {
-			leader, odd, behind := w.three()
+			leader, diverged, behind := w.startThreeNodes()
 			if test.swap {
-				odd, behind = behind, odd
+				diverged, behind = behind, diverged
 			}
 			w.kill(behind)
-			w.forkLog([]*machine{odd})
-			w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, odd)
+			w.forkLog([]*machine{diverged})
+			w.awaitDivergence(time.Second, directory.DivergenceDisputed, leader, diverged)
 			w.faults.clear()
 			time.Sleep(time.Second) // A request from before the dispute may still be on its way.
 			w.revive(behind)
 			time.Sleep(15 * time.Second)
-			w.kill(odd)
+			w.kill(diverged)
 			if test.restart {
 				w.restart(leader)
 			}
@@ -320,11 +320,11 @@ func TestDivergence_keepNeedsOnlyAMajority(t *testing.T) {
 	}
 }
 
-func TestDivergence_mismatchIsDecidedBesideAnExcludedVoter(t *testing.T) {
+func TestDivergence_mismatchIsResolvedDespiteAnExcludedVoter(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, odd, kept := w.three()
-		w.forkLog([]*machine{odd})
-		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		leader, diverged, kept := w.startThreeNodes()
+		w.forkLog([]*machine{diverged})
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 		w.forkState(kept, 1)
 		w.awaitDivergence(30*time.Second, directory.DivergenceMismatched, leader, kept)
 		if err := leader.node().Keep(context.Background(), kept.name, "operator"); err != nil {
@@ -337,20 +337,20 @@ func TestDivergence_mismatchIsDecidedBesideAnExcludedVoter(t *testing.T) {
 
 func TestDivergence_learnerGetsNoVoteDuringADispute(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		w.found(2)
+		w.bootstrap(2)
 		leader := w.leader()
-		odd, learner := w.without(leader)[0], w.addMachine()
+		diverged, learner := w.without(leader)[0], w.addMachine()
 		w.start(learner)
 		w.mustServe(time.Second, learner)
-		w.forkLog([]*machine{odd})
+		w.forkLog([]*machine{diverged})
 		time.Sleep(5 * time.Second)
-		w.awaitDivergence(time.Millisecond, directory.DivergenceDisputed, leader, odd)
+		w.awaitDivergence(time.Millisecond, directory.DivergenceDisputed, leader, diverged)
 	})
 }
 
 func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, kept, third := w.three()
+		leader, kept, third := w.startThreeNodes()
 		if err := leader.node().Keep(context.Background(), kept.name, "operator"); directory.KindOf(err) != directory.KindConflict {
 			w.t.Errorf("Keep in a healthy region: %v", err)
 		}
@@ -393,7 +393,7 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 // Two of five voters are down, and the operator keeps the version that only one of the other three has.
 func TestDivergence_operatorKeepsTheMinorityWhileVotersAreDown(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		w.found(5)
+		w.bootstrap(5)
 		leader := w.leader()
 		others := w.without(leader)
 		kept, ally, down := others[0], others[1], others[2:]
@@ -412,17 +412,17 @@ func TestDivergence_operatorKeepsTheMinorityWhileVotersAreDown(t *testing.T) {
 		for _, m := range down {
 			w.revive(m)
 		}
-		w.await("the voters that were down vote again", 30*time.Second, func() bool { return voters(kept) == 3 })
+		w.await("the voters that were down vote again", 30*time.Second, func() bool { return countVoters(kept) == 3 })
 		w.mustServe(time.Second, down...)
 	})
 }
 
 func TestDivergence_fullComparisonExcludesTheMinority(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		odd, second, third := w.three()
-		w.forkState(odd, 1)
-		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, odd)
-		w.mustServeNothing(odd)
+		diverged, second, third := w.startThreeNodes()
+		w.forkState(diverged, 1)
+		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, diverged)
+		w.mustServeNothing(diverged)
 		w.mustServe(3*time.Second, second, third)
 		w.await("the others agree", 5*time.Second, func() bool { return !second.node().Status().Compared.IsZero() })
 	})
@@ -430,7 +430,7 @@ func TestDivergence_fullComparisonExcludesTheMinority(t *testing.T) {
 
 func TestDivergence_differentStatesWithoutAMajorityKeepServing(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, kept, third := w.three()
+		leader, kept, third := w.startThreeNodes()
 		w.forkState(kept, 1)
 		w.forkState(third, 2)
 		w.awaitDivergence(15*time.Second, directory.DivergenceMismatched, w.all()...)
@@ -460,9 +460,9 @@ func TestDivergence_differentStatesWithoutAMajorityKeepServing(t *testing.T) {
 	})
 }
 
-func TestDivergence_fullComparisonWaitsForOneRelease(t *testing.T) {
+func TestDivergence_fullComparisonRequiresSameRelease(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, other, _ := w.three()
+		leader, other, _ := w.startThreeNodes()
 		w.kill(other)
 		other.release = "v99"
 		w.revive(other)
@@ -483,21 +483,21 @@ func TestDivergence_fullComparisonWaitsForOneRelease(t *testing.T) {
 
 func TestDivergence_restoredRegionRaisesNoAlarm(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		_, odd, _ := w.three()
-		w.forkLog([]*machine{odd})
-		w.awaitDivergence(time.Second, directory.DivergenceExcluded, odd)
+		_, diverged, _ := w.startThreeNodes()
+		w.forkLog([]*machine{diverged})
+		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 		for _, m := range w.all() {
 			w.kill(m)
 		}
-		for _, m := range w.without(odd) {
+		for _, m := range w.without(diverged) {
 			w.wipe(m)
 		}
 		// The operator overrules the majority, and restores from the excluded node's disk.
-		_, err := cluster.RestoreData(context.Background(), w.config(odd), odd.dir, func(storage.BackupSummary) error { return nil })
+		_, err := cluster.RestoreData(context.Background(), w.config(diverged), diverged.dir, func(storage.BackupSummary) error { return nil })
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		w.forgetRegion()
+		w.resetRegion()
 		w.faults.clear()
 		for _, m := range w.all() {
 			w.revive(m)

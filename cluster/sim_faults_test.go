@@ -90,7 +90,7 @@ func (w *world) hold(match func(message) bool) (release func()) {
 		remove()
 		close(released)
 	})
-	w.held = append(w.held, release)
+	w.releases = append(w.releases, release)
 	return release
 }
 

@@ -20,7 +20,7 @@ type invariants struct {
 	expectDivergence atomic.Bool
 
 	mu        sync.Mutex
-	found     []string
+	recorded  []string
 	committed map[uint64]entryID // by index
 	leaders   map[uint64]string  // by term
 	disks     map[*machine]diskState
@@ -41,24 +41,24 @@ func newInvariants(logger *slog.Logger) *invariants {
 	return &invariants{logger: logger, committed: map[uint64]entryID{}, leaders: map[uint64]string{}, disks: map[*machine]diskState{}}
 }
 
-func (v *invariants) violate(format string, args ...any) {
+func (v *invariants) reportViolation(format string, args ...any) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.violateLocked(format, args...)
+	v.reportViolationLocked(format, args...)
 }
 
-func (v *invariants) violateLocked(format string, args ...any) {
+func (v *invariants) reportViolationLocked(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	v.logger.Error("SIM violation: " + text)
-	if len(v.found) < 5 { // Later ones are mostly consequences.
-		v.found = append(v.found, text)
+	if len(v.recorded) < 5 { // Later ones are mostly consequences.
+		v.recorded = append(v.recorded, text)
 	}
 }
 
 func (v *invariants) violations() []string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return slices.Clone(v.found)
+	return slices.Clone(v.recorded)
 }
 
 // checkNode checks that a node's state has not gone back, and that it has committed the same entries as all others.
@@ -69,12 +69,12 @@ func (v *invariants) checkNode(p *process) {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if n.Alarmed() {
-		v.violateLocked("%s believes that its data differs", p.machine.name)
+	if n.DetectsDivergence() {
+		v.reportViolationLocked("%s believes that its data differs", p.machine.name)
 	}
 	seq := n.FSM().View().Seq()
 	if seq < p.seq {
-		v.violateLocked("the state of %s went back from seq %d to %d", p.machine.name, p.seq, seq)
+		v.reportViolationLocked("the state of %s went back from seq %d to %d", p.machine.name, p.seq, seq)
 	}
 	p.seq = seq
 	commit := n.Raft().CommitIndex()
@@ -92,7 +92,7 @@ func (v *invariants) checkNode(p *process) {
 		if other, ok := v.committed[entry.Index]; !ok {
 			v.committed[entry.Index] = id
 		} else if other != id {
-			v.violateLocked("entry %d is a %s of term %d on %s, and a different %s of term %d elsewhere",
+			v.reportViolationLocked("entry %d is a %s of term %d on %s, and a different %s of term %d elsewhere",
 				entry.Index, id.kind, id.term, p.machine.name, other.kind, other.term)
 		}
 	}
@@ -112,21 +112,21 @@ func (v *invariants) checkDisk(p *process) {
 	before := v.disks[p.machine]
 	v.disks[p.machine] = now
 	if now.term < before.term {
-		v.violateLocked("the term of %s fell from %d to %d", p.machine.name, before.term, now.term)
+		v.reportViolationLocked("the term of %s fell from %d to %d", p.machine.name, before.term, now.term)
 	}
 	if before.voteTerm == now.term && before.candidate != "" && before.candidate != now.candidate {
-		v.violateLocked("the disk of %s had votes for %s and %s in term %d", p.machine.name, before.candidate, now.candidate, now.term)
+		v.reportViolationLocked("the disk of %s had votes for %s and %s in term %d", p.machine.name, before.candidate, now.candidate, now.term)
 	}
 }
 
-func (v *invariants) forgetDisk(m *machine) {
+func (v *invariants) resetDisk(m *machine) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	delete(v.disks, m)
 }
 
-// forgetRegion starts the checks afresh for a region that was restored.
-func (v *invariants) forgetRegion() {
+// resetRegion starts the checks afresh for a region that was restored.
+func (v *invariants) resetRegion() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	clear(v.committed)
@@ -143,7 +143,7 @@ func (v *invariants) checkRequest(m message) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if leader, ok := v.leaders[args.Term]; ok && leader != m.from {
-		v.violateLocked("%s and %s both lead in term %d", leader, m.from, args.Term)
+		v.reportViolationLocked("%s and %s both lead in term %d", leader, m.from, args.Term)
 	}
 	v.leaders[args.Term] = m.from
 	index, term := args.PrevLogEntry, args.PrevLogTerm
@@ -151,9 +151,9 @@ func (v *invariants) checkRequest(m message) {
 		index, term = args.Entries[n-1].Index, args.Entries[n-1].Term
 	}
 	if term > args.Term {
-		v.violateLocked("%s sends entry %d of term %d as the leader of term %d", m.from, index, term, args.Term)
+		v.reportViolationLocked("%s sends entry %d of term %d as the leader of term %d", m.from, index, term, args.Term)
 	}
 	if args.LeaderCommitIndex > index {
-		v.violateLocked("%s tells %s to commit entry %d with a request that ends at %d", m.from, m.to, args.LeaderCommitIndex, index)
+		v.reportViolationLocked("%s tells %s to commit entry %d with a request that ends at %d", m.from, m.to, args.LeaderCommitIndex, index)
 	}
 }

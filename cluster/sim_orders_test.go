@@ -19,10 +19,10 @@ import (
 
 // The tests in this file script orders of events that random faults hit too rarely.
 
-// three founds a region of three nodes.
-func (w *world) three() (leader, second, third *machine) {
+// startThreeNodes founds a region of three nodes.
+func (w *world) startThreeNodes() (leader, second, third *machine) {
 	w.t.Helper()
-	w.found(3)
+	w.bootstrap(3)
 	leader = w.leader()
 	followers := w.without(leader)
 	return leader, followers[0], followers[1]
@@ -42,7 +42,7 @@ func (w *world) elect(m *machine) {
 // The old leader gets its successor's heartbeat first, a forwarded write second, and everything else third (raft issue 695).
 func TestSimulation_replacedLeaderStoresNoLateWrite(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		old, successor, _ := w.three()
+		old, successor, _ := w.startThreeNodes()
 		releaseHeartbeats := w.hold(func(m message) bool { return m.to == old.name && m.isHeartbeat() })
 		releaseRest := w.hold(func(m message) bool { return (m.from == old.name || m.to == old.name) && !m.isHeartbeat() })
 		time.Sleep(10 * time.Millisecond)
@@ -72,7 +72,7 @@ func TestSimulation_replacedLeaderStoresNoLateWrite(t *testing.T) {
 // Heartbeats wait for nothing, although raft's main loop waits for the disk.
 func TestSimulation_slowDisksCauseNoElection(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, _, _ := w.three()
+		leader, _, _ := w.startThreeNodes()
 		term := leader.node().Raft().CurrentTerm()
 		w.faults.add(slowDisk(300*time.Millisecond, w.all()...))
 		for range 5 {
@@ -88,7 +88,7 @@ func TestSimulation_slowDisksCauseNoElection(t *testing.T) {
 
 func TestSimulation_killedLeaderIsReplacedOnSlowDisks(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, second, third := w.three()
+		leader, second, third := w.startThreeNodes()
 		base := second.node().Raft().ReloadableConfig().ElectionTimeout
 		w.faults.add(slowDisk(100*time.Millisecond, w.all()...))
 		w.kill(leader)
@@ -107,7 +107,7 @@ func TestSimulation_candidateGrantsNoPreVote(t *testing.T) {
 		w.configure = func(c *cluster.Config) {
 			c.Timing = cluster.Timing{Heartbeat: 2 * time.Second, Election: 2 * time.Second}
 		}
-		leader, candidate, rival := w.three()
+		leader, candidate, rival := w.startThreeNodes()
 		w.hold(func(m message) bool {
 			return m.from == candidate.name && m.to != candidate.name || m.from == leader.name
 		})
@@ -117,7 +117,7 @@ func TestSimulation_candidateGrantsNoPreVote(t *testing.T) {
 		candidate.node().Campaign()
 
 		transport, to := rival.node().RaftTransport(), candidate.node().RaftTransport().LocalAddr()
-		request := &raft.RequestPreVoteRequest{RPCHeader: header(transport.LocalAddr()), Term: term, LastLogIndex: r.LastIndex(), LastLogTerm: term - 1}
+		request := &raft.RequestPreVoteRequest{RPCHeader: newRPCHeader(transport.LocalAddr()), Term: term, LastLogIndex: r.LastIndex(), LastLogTerm: term - 1}
 		grants := func() bool {
 			var response raft.RequestPreVoteResponse
 			return transport.(raft.WithPreVote).RequestPreVote("", to, request, &response) == nil && response.Granted
@@ -129,14 +129,14 @@ func TestSimulation_candidateGrantsNoPreVote(t *testing.T) {
 	})
 }
 
-func header(from raft.ServerAddress) raft.RPCHeader {
+func newRPCHeader(from raft.ServerAddress) raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(peer.ParseAddress(from).ID), Addr: []byte(from)}
 }
 
 // A transfer to a lagging follower is interrupted, and the same node leads again later (raft issue 696).
 func TestSimulation_interruptedTransferDoesNotStopTheRegion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		first, lagging, third := w.three()
+		first, lagging, third := w.startThreeNodes()
 		release := w.hold(func(m message) bool { return m.from == first.name && m.to == lagging.name && !m.isHeartbeat() })
 		w.mustServe(time.Second, first, third)
 		if first.node().HandOver(context.Background(), lagging.name) == nil {
@@ -158,7 +158,7 @@ func TestSimulation_interruptedTransferDoesNotStopTheRegion(t *testing.T) {
 // checkDisk looks at the vote after each write, which covers a crash between the two parts (raft issue 746).
 func TestSimulation_voteForAnotherCandidateIsNeverHalfStored(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		_, second, third := w.three()
+		_, second, third := w.startThreeNodes()
 		for _, m := range []*machine{second, third} {
 			w.elect(m)
 			w.mustAgree()
@@ -168,7 +168,7 @@ func TestSimulation_voteForAnotherCandidateIsNeverHalfStored(t *testing.T) {
 
 func TestSimulation_replacedLeaderSendsNothingInItsOldTerm(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		old, successor, third := w.three()
+		old, successor, third := w.startThreeNodes()
 		term := old.node().Raft().CurrentTerm()
 		w.elect(successor)
 		w.mustAgree()
@@ -191,7 +191,7 @@ func TestSimulation_replacedLeaderSendsNothingInItsOldTerm(t *testing.T) {
 // A leader that has missed a follower's responses sends it a snapshot that is older than its state (raft issue 721).
 func TestSimulation_oldSnapshotIsNotInstalled(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, follower, _ := w.three()
+		leader, follower, _ := w.startThreeNodes()
 		r := leader.node().Raft()
 		if err := r.Snapshot().Error(); err != nil {
 			w.t.Fatal(err)
@@ -207,7 +207,7 @@ func TestSimulation_oldSnapshotIsNotInstalled(t *testing.T) {
 		defer data.Close()
 		from, to := leader.node().RaftTransport().LocalAddr(), follower.node().RaftTransport().LocalAddr()
 		request := &raft.InstallSnapshotRequest{
-			RPCHeader: header(from), SnapshotVersion: meta.Version, Term: r.CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
+			RPCHeader: newRPCHeader(from), SnapshotVersion: meta.Version, Term: r.CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
 			Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex,
 		}
 		var response raft.InstallSnapshotResponse
@@ -234,7 +234,7 @@ func (w *world) snapshotAfter(leader *machine, entries int) {
 func TestSimulation_lostResponseAfterASnapshotIsHarmless(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
-		leader, follower, third := w.three()
+		leader, follower, third := w.startThreeNodes()
 		var installed, lost atomic.Bool
 		w.faults.add(fault{request: func(m message, send func() error) error {
 			err := send()
@@ -262,7 +262,7 @@ func TestSimulation_lostResponseAfterASnapshotIsHarmless(t *testing.T) {
 func TestSimulation_logThatContradictsASnapshotIsDeleted(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
-		old, successor, _ := w.three()
+		old, successor, _ := w.startThreeNodes()
 		heal := w.faults.add(dropEntries(func(m message) bool { return m.from == old.name }))
 		for range 20 {
 			old.node().Raft().Barrier(0)
@@ -283,10 +283,10 @@ func TestSimulation_logThatContradictsASnapshotIsDeleted(t *testing.T) {
 	})
 }
 
-func TestSimulation_nodeWithoutAVoteIsNeverElected(t *testing.T) {
+func TestSimulation_nonvoterIsNeverElected(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.Timing.Promote = time.Hour }
-		w.three()
+		w.startThreeNodes()
 		learner := w.addMachine()
 		w.start(learner)
 		w.mustServe(10*time.Second, learner)
@@ -301,7 +301,7 @@ func TestSimulation_nodeWithoutAVoteIsNeverElected(t *testing.T) {
 
 func TestSimulation_followerWithAFullDiskSurvivesAMembershipChange(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		_, full, _ := w.three()
+		_, full, _ := w.startThreeNodes()
 		w.faults.add(fullDisk(full))
 		w.start(w.addMachine())
 		time.Sleep(5 * time.Second)
@@ -323,7 +323,7 @@ func fullDisk(m *machine) fault {
 // raft would keep a configuration that it could not store (raft issue 726).
 func TestSimulation_leaderThatCannotStoreAConfigurationRestarts(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, second, _ := w.three()
+		leader, second, _ := w.startThreeNodes()
 		n := leader.node()
 		w.faults.addFor(10*time.Millisecond, fullDisk(leader))
 		n.Raft().AddNonvoter("stranger.1", "stranger.1@127.0.0.1:1", 0, 0)
@@ -338,11 +338,11 @@ func TestSimulation_leaderThatCannotStoreAConfigurationRestarts(t *testing.T) {
 // One voter is down while a fourth is added. Then the leader is lost, and only the new voter has all entries.
 func TestSimulation_voterElectsACandidateThatItDoesNotKnow(t *testing.T) {
 	simulate(t, 1, func(w *world) {
-		leader, second, absent := w.three()
+		leader, second, absent := w.startThreeNodes()
 		w.kill(absent)
 		added := w.addMachine()
 		w.start(added)
-		w.await("the new node votes", 10*time.Second, func() bool { return voters(second) == 4 && voters(added) == 4 })
+		w.await("the new node votes", 10*time.Second, func() bool { return countVoters(second) == 4 && countVoters(added) == 4 })
 		w.mustServe(time.Second, second, added)
 
 		w.faults.add(dropEntries(func(m message) bool { return m.from == leader.name && m.to == second.name }))
@@ -358,7 +358,7 @@ func TestSimulation_voterElectsACandidateThatItDoesNotKnow(t *testing.T) {
 func TestSimulation_nodeWhoseJoinWasNotCommittedJoinsAgain(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		simulate(t, 1, func(w *world) {
-			leader, second, third := w.three()
+			leader, second, third := w.startThreeNodes()
 			added := w.addMachine()
 			heal := w.faults.add(dropEntries(func(m message) bool { return m.from == leader.name && m.to != added.name }))
 			w.start(added)
@@ -374,7 +374,7 @@ func TestSimulation_nodeWhoseJoinWasNotCommittedJoinsAgain(t *testing.T) {
 	}
 }
 
-func voters(m *machine) (count int) {
+func countVoters(m *machine) (count int) {
 	for _, member := range m.node().Members() {
 		if member.Voter {
 			count++
@@ -392,7 +392,7 @@ func TestSimulation_soleFounderSurvivesACrashDuringBootstrap(t *testing.T) {
 			}
 			return write()
 		}})
-		w.found(1)
+		w.bootstrap(1)
 		if !crashed.Load() {
 			w.t.Error("the node did not crash")
 		}

@@ -33,24 +33,24 @@ const (
 func TestSimulation_randomFaults(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			simulate(t, seed, func(w *world) { runRandomFaults(w, newDice(seed, 2)) })
+			simulate(t, seed, func(w *world) { runRandomFaults(w, newLockedRand(seed, 2)) })
 		})
 	}
 }
 
-func runRandomFaults(w *world, plan *dice) {
+func runRandomFaults(w *world, plan *lockedRand) {
 	size := pick(plan, []int{3, 3, 5})
 	trailing := pick(plan, []uint64{0, 0, 8, 32})
-	var calm atomic.Bool
+	var faultsStopped atomic.Bool
 	w.configure = func(c *cluster.Config) {
-		if trailing > 0 && !calm.Load() { // Followers then need snapshots.
+		if trailing > 0 && !faultsStopped.Load() { // Followers then need snapshots.
 			c.TrailingLogs, c.SnapshotThreshold, c.SnapshotInterval = trailing, trailing, 300*time.Millisecond
 		}
 	}
 	kinds := slices.DeleteFunc(slices.Clone(faultKinds), func(faultKind) bool { return plan.chance(0.4) })
 	changeMembers := plan.chance(0.4)
 	w.logger.Info("SIM plan", "nodes", size, "trailing_logs", trailing, "membership_changes", changeMembers)
-	w.found(size)
+	w.bootstrap(size)
 
 	ctx, cancel := context.WithTimeout(context.Background(), faultPhase)
 	defer cancel()
@@ -73,7 +73,7 @@ func runRandomFaults(w *world, plan *dice) {
 	}
 	<-ctx.Done()
 	w.faults.clear()
-	calm.Store(true)
+	faultsStopped.Store(true)
 	stopSnapshots(w)
 	stopped := time.Now()
 	actors.Wait()
@@ -84,11 +84,11 @@ func runRandomFaults(w *world, plan *dice) {
 		w.kill(down[len(down)-1])
 	}
 	w.logger.Info("SIM faults have stopped", "down", len(down))
-	w.mustServe(recoveryLimit-time.Since(stopped), w.without(append(down, leaving(w)...)...)...)
+	w.mustServe(recoveryLimit-time.Since(stopped), w.without(append(down, leavingMachines(w)...)...)...)
 	for _, m := range down {
 		w.revive(m)
 	}
-	for _, m := range leaving(w) {
+	for _, m := range leavingMachines(w) {
 		w.retire(m)
 	}
 	w.mustAgree()
@@ -110,7 +110,7 @@ func stopSnapshots(w *world) {
 
 func runClients(ctx context.Context, w *world) {
 	for pause.For(ctx, w.between(5*time.Millisecond, 400*time.Millisecond)) == nil {
-		m, request := pick(w.dice, w.all()), pick(w.dice, []func(*machine) bool{w.write, w.write, w.read})
+		m, request := pick(w.lockedRand, w.all()), pick(w.lockedRand, []func(*machine) bool{w.write, w.write, w.read})
 		w.clients.requests.Go(func() { request(m) })
 	}
 }
@@ -150,8 +150,8 @@ var faultKinds = []faultKind{
 		}})
 	}},
 	{"cut", func(w *world, victim *machine, d time.Duration) {
-		end, other := time.Now().Add(d), pick(w.dice, w.all())
-		isCut := pick(w.dice, []func(from, to string) bool{
+		end, other := time.Now().Add(d), pick(w.lockedRand, w.all())
+		isCut := pick(w.lockedRand, []func(from, to string) bool{
 			func(from, to string) bool { return from == victim.address || to == victim.address },
 			func(from, _ string) bool { return from == victim.address },
 			func(_, to string) bool { return to == victim.address },
@@ -173,7 +173,7 @@ var faultKinds = []faultKind{
 		w.faults.addFor(d, slowDisk(w.between(10*time.Millisecond, 200*time.Millisecond), victim))
 	}},
 	{"leadership transfer", func(w *world, victim *machine, _ time.Duration) {
-		if n, to := victim.node(), pick(w.dice, w.all()); n != nil {
+		if n, to := victim.node(), pick(w.lockedRand, w.all()); n != nil {
 			w.clients.requests.Go(func() { _ = n.HandOver(context.Background(), to.name) }) // It may fail.
 		}
 	}},
@@ -201,9 +201,9 @@ var faultKinds = []faultKind{
 // reports whether the last one did.
 func runMembershipChanges(ctx context.Context, w *world, size int) (settled bool) {
 	for pause.For(ctx, w.between(200*time.Millisecond, 4*time.Second)) == nil {
-		switch m := pick(w.dice, w.all()); {
+		switch m := pick(w.lockedRand, w.all()); {
 		case len(w.all()) > size:
-			remove(ctx, w, m)
+			removeNode(ctx, w, m)
 		case w.chance(0.5):
 			w.start(w.addMachine())
 		default:
@@ -211,33 +211,33 @@ func runMembershipChanges(ctx context.Context, w *world, size int) (settled bool
 			w.wipe(m)
 			w.revive(m)
 		}
-		for !allVote(w) {
+		for !areAllVoters(w) {
 			if pause.For(ctx, 100*time.Millisecond) != nil {
 				return false
 			}
 		}
 	}
-	return len(leaving(w)) == 0
+	return len(leavingMachines(w)) == 0
 }
 
-func remove(ctx context.Context, w *world, m *machine) {
+func removeNode(ctx context.Context, w *world, m *machine) {
 	w.logger.Info("SIM remove", "node", m.name)
 	m.leaving.Store(true)
 	for pause.For(ctx, 100*time.Millisecond) == nil {
-		if n := pick(w.dice, w.without(m)).node(); n != nil && n.Remove(ctx, m.name, "operator") == nil {
+		if n := pick(w.lockedRand, w.without(m)).node(); n != nil && n.Remove(ctx, m.name, "operator") == nil {
 			w.retire(m)
 			return
 		}
 	}
 }
 
-// leaving lists the machines whose removal may or may not have happened.
-func leaving(w *world) []*machine {
+// leavingMachines lists the machines whose removal may or may not have happened.
+func leavingMachines(w *world) []*machine {
 	return slices.DeleteFunc(w.all(), func(m *machine) bool { return !m.leaving.Load() })
 }
 
-// allVote reports whether the region has committed a configuration in which exactly the current nodes vote.
-func allVote(w *world) bool {
+// areAllVoters reports whether the region has committed a configuration in which exactly the current nodes vote.
+func areAllVoters(w *world) bool {
 	leader := w.leader()
 	if leader == nil {
 		return false
@@ -247,14 +247,14 @@ func allVote(w *world) bool {
 		return false
 	}
 	servers := n.Raft().GetConfiguration().Configuration().Servers
-	votes := func(m *machine) bool {
+	isVoter := func(m *machine) bool {
 		node := m.node()
 		return node != nil && slices.ContainsFunc(servers, func(s raft.Server) bool {
 			return s.Suffrage == raft.Voter && s.ID == peer.ParseAddress(node.RaftTransport().LocalAddr()).ID
 		})
 	}
 	all := w.all()
-	if len(servers) != len(all) || slices.ContainsFunc(all, func(m *machine) bool { return !votes(m) }) {
+	if len(servers) != len(all) || slices.ContainsFunc(all, func(m *machine) bool { return !isVoter(m) }) {
 		return false
 	}
 	last := n.Raft().LastIndex()

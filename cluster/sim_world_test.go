@@ -29,7 +29,7 @@ import (
 // world runs real nodes on a fake clock, over a network in memory and on real files. Its supervisor restarts a node that
 // exits. The invariants are checked at each of a node's disk writes and raft requests.
 type world struct {
-	*dice
+	*lockedRand
 	*invariants
 	t         *testing.T
 	dir       string
@@ -38,7 +38,7 @@ type world struct {
 	faults    faults
 	configure func(*cluster.Config)
 	clients   clients
-	held      []func() // releases the requests that a script holds
+	releases  []func() // releases the requests that a script holds
 
 	ca      []byte
 	caKey   seal.Secret
@@ -59,7 +59,7 @@ type machine struct {
 	exits              atomic.Int64
 	leaving            atomic.Bool // its removal was requested
 	retired            atomic.Bool // it was removed from the region
-	held               atomic.Bool // the supervisor must not restart it
+	keepDown           atomic.Bool // the supervisor must not restart it
 }
 
 // process is one run of a node.
@@ -103,7 +103,7 @@ func simulate(t *testing.T, seed uint64, test func(*world)) {
 	}()
 	synctest.Test(t, func(t *testing.T) {
 		logger := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
-		w := &world{dice: newDice(seed, 1), t: t, dir: dir, logger: logger, keyring: seal.GenerateKeyring()}
+		w := &world{lockedRand: newLockedRand(seed, 1), t: t, dir: dir, logger: logger, keyring: seal.GenerateKeyring()}
 		w.invariants = newInvariants(logger)
 		w.network = clustertest.NewMemoryNetwork(w.latency)
 		if w.ca, w.caKey, err = seal.NewAuthority("test", time.Now()); err != nil {
@@ -120,8 +120,8 @@ func simulate(t *testing.T, seed uint64, test func(*world)) {
 	})
 }
 
-// found starts the first nodes and waits until they serve.
-func (w *world) found(size int) []*machine {
+// bootstrap starts the first nodes and waits until they serve.
+func (w *world) bootstrap(size int) []*machine {
 	w.t.Helper()
 	var seeds []string
 	for range size {
@@ -212,7 +212,7 @@ func (w *world) config(m *machine) cluster.Config {
 // start starts the node of a machine, unless one is running or the machine is held.
 func (w *world) start(m *machine) {
 	p := &process{machine: m}
-	if m.held.Load() || !m.process.CompareAndSwap(nil, p) {
+	if m.keepDown.Load() || !m.process.CompareAndSwap(nil, p) {
 		return
 	}
 	config := w.config(m)
@@ -222,7 +222,7 @@ func (w *world) start(m *machine) {
 		}
 		// A stuck transfer and a stale log need a restart. Both are rare, and the restart cures them.
 		if exits := m.exits.Add(1); code != cluster.ExitStalled || exits > 2 {
-			w.violate("exit %d of %s has status %d", exits, m.name, code)
+			w.reportViolation("exit %d of %s has status %d", exits, m.name, code)
 		}
 		w.crash(p)
 	}
@@ -232,7 +232,7 @@ func (w *world) start(m *machine) {
 	w.logger.Info("SIM start", "node", m.name)
 	n, err := cluster.StartSimulated(config, settings, m.release, func(inner raftfix.Network) raftfix.Network { return simTransport{inner, w, p} })
 	if err != nil {
-		w.violate("%s does not start: %v", m.name, err)
+		w.reportViolation("%s does not start: %v", m.name, err)
 		m.process.Store(nil)
 		return
 	}
@@ -252,7 +252,7 @@ func (w *world) crash(p *process) {
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
 		if err := n.Shutdown(ctx); err != nil {
-			w.violate("%s does not stop: %v", p.machine.name, err)
+			w.reportViolation("%s does not stop: %v", p.machine.name, err)
 		}
 		p.machine.process.Store(nil)
 		time.Sleep(w.between(10*time.Millisecond, 2*time.Second))
@@ -262,7 +262,7 @@ func (w *world) crash(p *process) {
 
 // kill crashes a machine's node, and keeps it down until revive.
 func (w *world) kill(m *machine) {
-	m.held.Store(true)
+	m.keepDown.Store(true)
 	for p := m.process.Load(); p != nil; p = m.process.Load() {
 		w.crash(p)
 		time.Sleep(time.Millisecond) // It may still be starting, or release its files.
@@ -270,7 +270,7 @@ func (w *world) kill(m *machine) {
 }
 
 func (w *world) revive(m *machine) {
-	m.held.Store(false)
+	m.keepDown.Store(false)
 	w.start(m)
 }
 
@@ -278,7 +278,7 @@ func (w *world) revive(m *machine) {
 func (w *world) wipe(m *machine) {
 	w.logger.Info("SIM wipe", "node", m.name)
 	must(os.RemoveAll(m.dir))
-	w.forgetDisk(m)
+	w.resetDisk(m)
 }
 
 // retire stops a machine for good.
@@ -289,7 +289,7 @@ func (w *world) retire(m *machine) {
 
 func (w *world) stop() {
 	w.faults.clear()
-	for _, release := range w.held {
+	for _, release := range w.releases {
 		release()
 	}
 	for _, m := range w.all() {
@@ -324,31 +324,33 @@ func (w *world) describe() string {
 		} else {
 			r := n.Raft()
 			lines = append(lines, fmt.Sprintf("%s: %s in term %d, %d of %d entries committed, seq %d, %d of %d members vote",
-				m.name, r.State(), r.CurrentTerm(), r.CommitIndex(), r.LastIndex(), n.FSM().View().Seq(), voters(m), len(n.Members())))
+				m.name, r.State(), r.CurrentTerm(), r.CommitIndex(), r.LastIndex(), n.FSM().View().Seq(), countVoters(m), len(n.Members())))
 		}
 	}
 	return strings.Join(lines, "\n")
 }
 
-// dice is a seeded source of randomness that is safe for concurrent use.
-type dice struct {
+// lockedRand is a seeded source of randomness that is safe for concurrent use.
+type lockedRand struct {
 	mu  sync.Mutex
 	rng *rand.Rand
 }
 
-func newDice(seed, stream uint64) *dice { return &dice{rng: rand.New(rand.NewPCG(seed, stream))} }
+func newLockedRand(seed, stream uint64) *lockedRand {
+	return &lockedRand{rng: rand.New(rand.NewPCG(seed, stream))}
+}
 
-func (d *dice) float() float64 {
+func (d *lockedRand) float() float64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.rng.Float64()
 }
 
-func (d *dice) chance(p float64) bool { return d.float() < p }
+func (d *lockedRand) chance(p float64) bool { return d.float() < p }
 
 // between returns a duration whose logarithm is uniform, so that each order of magnitude is equally likely.
-func (d *dice) between(low, high time.Duration) time.Duration {
+func (d *lockedRand) between(low, high time.Duration) time.Duration {
 	return time.Duration(float64(low) * math.Pow(float64(high)/float64(low), d.float()))
 }
 
-func pick[T any](d *dice, items []T) T { return items[int(d.float()*float64(len(items)))] }
+func pick[T any](d *lockedRand, items []T) T { return items[int(d.float()*float64(len(items)))] }

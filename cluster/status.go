@@ -20,8 +20,8 @@ import (
 // maxReadyAge is how old the newest confirmation of a ready node may be.
 const maxReadyAge = 2 * time.Second
 
-// maxLoopSilence is for how long raft's main loop of a live node may not answer.
-const maxLoopSilence = 30 * time.Second
+// maxLoopStall is for how long raft's main loop of a live node may not answer.
+const maxLoopStall = 30 * time.Second
 
 // Status is what an operator wants to know of a node at a glance.
 type Status struct {
@@ -69,21 +69,21 @@ func (n *Node) Status() Status {
 		Seq:         view.Seq(),
 		At:          time.UnixMicro(int64(view.At())).UTC(),
 		Level:       view.Level(),
-		ClockOffset: n.offset(),
+		ClockOffset: n.ledgerClockOffset(),
 		LastContact: n.reads.age(),
 		Draining:    n.draining.Load(),
 		Certificate: n.config.Credentials.NotAfter(),
 		Members:     n.Members(),
 		Divergence:  n.divergence.state(),
-		Compared:    n.comparisons.status().equal.UTC(),
+		Compared:    n.comparisons.status().lastMatch.UTC(),
 	}
-	if s.LastContact > never {
+	if s.LastContact > neverConfirmed {
 		s.LastContact = -1
 	}
 	if err := n.Ready(); err != nil {
 		s.Ready = err.Error()
 	}
-	s.Removed, s.Quiet = n.members.removed(), n.Quiet()
+	s.Removed, s.Quiet = n.members.isRemoved(), n.Quiet()
 	return s
 }
 
@@ -91,8 +91,10 @@ func (n *Node) Status() Status {
 // then it sends nothing to other systems.
 func (n *Node) Quiet() bool { return n.fsm.View().QuietSince() != 0 }
 
-// offset is how far the ledger's time is ahead of this node's clock, as of the newest word of the leader.
-func (n *Node) offset() time.Duration { return time.Duration(n.clockOffset.Load()) * time.Microsecond }
+// ledgerClockOffset is how far the ledger's time is ahead of this node's clock, as of the newest word of the leader.
+func (n *Node) ledgerClockOffset() time.Duration {
+	return time.Duration(n.clockOffset.Load()) * time.Microsecond
+}
 
 var roleNames = map[raft.RaftState]string{
 	raft.Follower: "follower", raft.Candidate: "candidate", raft.Leader: "leader", raft.Shutdown: "shutdown",
@@ -102,7 +104,7 @@ var roleNames = map[raft.RaftState]string{
 func (n *Node) Members() []directory.Member {
 	leader := n.leadership.current.Load().address.ID
 	members := []directory.Member{}
-	for _, server := range n.members.present() {
+	for _, server := range n.members.activeServers() {
 		members = append(members, directory.Member{
 			ID:      string(server.ID),
 			Node:    peer.NodeName(server.ID),
@@ -115,13 +117,13 @@ func (n *Node) Members() []directory.Member {
 	return members
 }
 
-// surveyPatience is how long a member has for answering a survey.
-const surveyPatience = 500 * time.Millisecond
+// surveyTimeout is how long a member has for answering a survey.
+const surveyTimeout = 500 * time.Millisecond
 
 // health is what this node says of itself.
 func (n *Node) health() directory.Health {
 	h := directory.Health{Version: n.comparisons.release, Seq: n.fsm.View().Seq(), Certificate: n.config.Credentials.NotAfter().UTC()}
-	h.DiskFull, h.Divergence = n.storage.Low(), n.divergence.state()
+	h.DiskFull, h.Divergence = n.storage.IsLowOnSpace(), n.divergence.state()
 	var disk syscall.Statfs_t
 	if err := syscall.Statfs(n.config.DataDir, &disk); err == nil { // else it is not known
 		h.DiskFree, h.DiskSize = disk.Bavail*uint64(disk.Bsize), disk.Blocks*uint64(disk.Bsize)
@@ -131,35 +133,35 @@ func (n *Node) health() directory.Health {
 
 // Survey is Members with their State, Health and Issuer: each is asked at once, and one that does not answer within half a second is down.
 func (n *Node) Survey(ctx context.Context) []directory.Member {
-	return n.survey(ctx, n.askHealth, func(ctx context.Context, m *directory.Member) {
+	return n.survey(ctx, n.fetchHealth, func(ctx context.Context, m *directory.Member) {
 		m.Issuer, _ = n.link.Issuer(ctx, addressOf(m)) // After an error, it is unknown.
 	})
 }
 
 // surveyHealth is Survey without the issuers, each of which costs a new connection.
 func (n *Node) surveyHealth(ctx context.Context) []directory.Member {
-	return n.survey(ctx, n.askHealth)
+	return n.survey(ctx, n.fetchHealth)
 }
 
 // survey runs all questions for all members at once. Each question must set different fields.
-func (n *Node) survey(ctx context.Context, questions ...func(context.Context, *directory.Member)) []directory.Member {
-	ctx, cancel := context.WithTimeout(ctx, surveyPatience)
+func (n *Node) survey(ctx context.Context, queries ...func(context.Context, *directory.Member)) []directory.Member {
+	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	members := n.Members()
-	var asked sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range members {
-		for _, question := range questions {
-			asked.Go(func() { question(ctx, &members[i]) })
+		for _, query := range queries {
+			wg.Go(func() { query(ctx, &members[i]) })
 		}
 	}
-	asked.Wait()
+	wg.Wait()
 	return members
 }
 
-func (n *Node) askHealth(ctx context.Context, m *directory.Member) {
+func (n *Node) fetchHealth(ctx context.Context, m *directory.Member) {
 	if m.Self {
 		m.State, m.Health = directory.MemberUp, n.health()
-	} else if p, err := n.members.progress(ctx, addressOf(m)); err == nil {
+	} else if p, err := n.members.fetchProgress(ctx, addressOf(m)); err == nil {
 		m.State, m.Health = directory.MemberUp, p.Health
 	} else {
 		m.State = directory.MemberDown
@@ -193,16 +195,16 @@ func (n *Node) Ready() error {
 		return errDiffers
 	}
 	// If no voter has room, taking all nodes out of the load balancer would only stop the reads too.
-	if err := n.storage.Healthy(); err != nil && (!errors.Is(err, storage.ErrLow) || n.readiness.roomElsewhere.Load()) {
+	if err := n.storage.Healthy(); err != nil && (!errors.Is(err, storage.ErrLowSpace) || n.readiness.otherVoterHasSpace.Load()) {
 		return err
 	}
-	if n.members.removed() {
-		return errors.New("removed from the region; stop it, or " + n.members.wayBack())
+	if n.members.isRemoved() {
+		return errors.New("removed from the region; stop it, or " + n.members.rejoinHint())
 	}
-	if err := n.confirmedRecently(); err != nil {
+	if err := n.checkRecentlyConfirmed(); err != nil {
 		return err
 	}
-	if n.members.joining.Load() { // see noteJoined
+	if n.members.joining.Load() { // see clearJoining
 		return errNotCaughtUp
 	}
 	if level := n.fsm.View().Level(); level < command.MaxLevel && !n.readiness.levelSettled.Load() {
@@ -211,12 +213,12 @@ func (n *Node) Ready() error {
 	return nil
 }
 
-// confirmedRecently returns an error if this node is cut off. It names the cause if that is a certificate.
-func (n *Node) confirmedRecently() error {
+// checkRecentlyConfirmed returns an error if this node is cut off. It names the cause if that is a certificate.
+func (n *Node) checkRecentlyConfirmed() error {
 	var err error
 	age := n.reads.age()
 	switch {
-	case age > never:
+	case age > neverConfirmed:
 		err = errNotCaughtUp
 	case age > min(maxReadyAge, n.config.Timing.Cutoff):
 		err = fmt.Errorf("nothing confirmed by a leader for %s", age.Round(100*time.Millisecond))
@@ -231,7 +233,7 @@ func (n *Node) confirmedRecently() error {
 
 // DiskWarning returns an error while the disk is nearly full, whether or not the node is ready. It never waits.
 func (n *Node) DiskWarning() error {
-	if err := n.storage.Healthy(); errors.Is(err, storage.ErrLow) {
+	if err := n.storage.Healthy(); errors.Is(err, storage.ErrLowSpace) {
 		return err
 	}
 	return nil
@@ -240,8 +242,8 @@ func (n *Node) DiskWarning() error {
 // Live returns nil unless only a restart can help: raft's main loop has not answered for 30 s, or the disk hangs. Having
 // no leader, or being slow to restore, is no reason.
 func (n *Node) Live() error {
-	if silence := n.guard.silence(); silence > maxLoopSilence && n.installing.count.Load() == 0 {
-		return fmt.Errorf("raft has not answered for %s", silence.Round(time.Second))
+	if elapsed := n.monitor.sinceLastResponse(); elapsed > maxLoopStall && n.installing.count.Load() == 0 {
+		return fmt.Errorf("raft has not answered for %s", elapsed.Round(time.Second))
 	}
 	if err := n.storage.Healthy(); errors.Is(err, storage.ErrStalled) {
 		return err

@@ -17,56 +17,58 @@ import (
 	"domicile/fsm/directory"
 )
 
-// book keeps what an operator reads: every line from info on.
-type book struct {
+// logRecorder keeps what an operator reads: every line from info on.
+type logRecorder struct {
 	mu    sync.Mutex
 	lines []string // guarded by mu
 }
 
-// journal is one node's way into the book.
-type journal struct {
-	book *book
-	node string
+// recordingHandler is one node's way into the book.
+type recordingHandler struct {
+	recorder *logRecorder
+	node     string
 }
 
-func (j journal) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelInfo }
-func (j journal) WithAttrs([]slog.Attr) slog.Handler               { return j }
-func (j journal) WithGroup(string) slog.Handler                    { return j }
-func (j journal) Handle(_ context.Context, r slog.Record) error {
+func (j recordingHandler) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= slog.LevelInfo
+}
+func (j recordingHandler) WithAttrs([]slog.Attr) slog.Handler { return j }
+func (j recordingHandler) WithGroup(string) slog.Handler      { return j }
+func (j recordingHandler) Handle(_ context.Context, r slog.Record) error {
 	line := j.node + ": " + r.Message
 	r.Attrs(func(a slog.Attr) bool {
 		line += " " + a.String()
 		return true
 	})
-	j.book.mu.Lock()
-	defer j.book.mu.Unlock()
-	j.book.lines = append(j.book.lines, line)
+	j.recorder.mu.Lock()
+	defer j.recorder.mu.Unlock()
+	j.recorder.lines = append(j.recorder.lines, line)
 	return nil
 }
 
 // find lists the lines that hold all these words.
-func (b *book) find(words ...string) []string {
+func (b *logRecorder) find(substrings ...string) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(b.lines), func(line string) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(line, word) })
+		return slices.ContainsFunc(substrings, func(s string) bool { return !strings.Contains(line, s) })
 	})
 }
 
-// written makes nodes write into the book.
-func (b *book) written(_ int, config *cluster.Config) {
-	config.Logger = slog.New(journal{b, config.Advertise})
+// configure makes nodes write into the book.
+func (b *logRecorder) configure(_ int, config *cluster.Config) {
+	config.Logger = slog.New(recordingHandler{b, config.Advertise})
 }
 
-func isolated(c *clustertest.Cluster) (leader, hung, other int) {
+func isolateFollower(c *clustertest.Cluster) (leader, hung, other int) {
 	leader = c.Leader()
 	followers := c.Followers()
 	c.Network.Isolate(followers[0])
 	return leader, followers[0], followers[1]
 }
 
-// noExit fails the test when a node ended its process.
-func noExit(t *testing.T, c *clustertest.Cluster, node int) {
+// wantNoExit fails the test when a node ended its process.
+func wantNoExit(t *testing.T, c *clustertest.Cluster, node int) {
 	t.Helper()
 	select {
 	case code := <-c.Exits(node):
@@ -76,10 +78,10 @@ func noExit(t *testing.T, c *clustertest.Cluster, node int) {
 }
 
 // Surroundings 3: leadership goes to a voter that answers, and one that hangs costs nothing.
-func TestSurroundings03_hungVoterIsPassedOver(t *testing.T) {
+func TestHandOver_skipsHungVoter(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	leader, hung, other := isolated(c)
+	leader, hung, other := isolateFollower(c)
 	if err := c.Node(leader).HandOver(t.Context(), c.Name(hung)); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("hand over to a voter that hangs: %v, want unavailable", err)
 	}
@@ -88,45 +90,45 @@ func TestSurroundings03_hungVoterIsPassedOver(t *testing.T) {
 	}
 	clustertest.Eventually(t, "the other one leads", func() bool { return c.Node(leader).Status().Leader == c.Name(other) }, nil)
 	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
-	noExit(t, c, leader)
+	wantNoExit(t, c, leader)
 }
 
 // Surroundings 3: a voter that hangs just when it is to take over stops writes for a moment, and ends no process.
-func TestSurroundings03_successorHangsAtTheLastMoment(t *testing.T) {
+func TestHandOver_recoversIfSuccessorHangs(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	leader, hung, _ := isolated(c)
-	began := time.Now()
-	if err := c.Node(leader).HandOverBlindly(c.Name(hung)); err == nil {
+	leader, hung, _ := isolateFollower(c)
+	start := time.Now()
+	if err := c.Node(leader).HandOverUnchecked(c.Name(hung)); err == nil {
 		t.Error("a voter that hangs took over")
 	}
 	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
-	if took := time.Since(began); took > 4*time.Second {
+	if took := time.Since(start); took > 4*time.Second {
 		t.Errorf("the next write passed after %s", took)
 	}
-	noExit(t, c, leader)
+	wantNoExit(t, c, leader)
 }
 
 // Surroundings 19: the operator says who is to lead.
-func TestSurroundings19_handOverToACertainNode(t *testing.T) {
+func TestHandOver_transfersToNamedNode(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
-	asked := c.Leader()
-	for _, to := range []int{(asked + 1) % 3, (asked + 2) % 3, asked, asked} {
-		if err := c.Node(asked).HandOver(t.Context(), c.Name(to)); err != nil {
+	via := c.Leader()
+	for _, to := range []int{(via + 1) % 3, (via + 2) % 3, via, via} {
+		if err := c.Node(via).HandOver(t.Context(), c.Name(to)); err != nil {
 			t.Fatalf("to %s: %v", c.Name(to), err)
 		}
-		if got := c.Node(asked).Status().Leader; got != c.Name(to) {
+		if got := c.Node(via).Status().Leader; got != c.Name(to) {
 			t.Errorf("%s leads, not %s", got, c.Name(to))
 		}
 	}
-	if err := c.Node(asked).HandOver(t.Context(), "nobody"); directory.KindOf(err) != directory.KindNotFound {
+	if err := c.Node(via).HandOver(t.Context(), "nobody"); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("to nobody: %v, want not found", err)
 	}
 }
 
 // Surroundings 5: nodes find each other when their addresses have changed, and the configuration follows.
-func TestSurroundings05_nodesMove(t *testing.T) {
+func TestMembership_survivesAddressChanges(t *testing.T) {
 	for name, test := range map[string]struct {
 		nodes int
 		move  []int
@@ -153,13 +155,13 @@ func TestSurroundings05_nodesMove(t *testing.T) {
 			}
 			old = c.Addresses()
 			for _, node := range test.move {
-				c.Move(node)
+				c.ChangeAddress(node)
 			}
 			for _, node := range test.move {
 				c.Start(node)
 			}
 			c.WaitReady()
-			if !has(t, c.Node(2), 1) {
+			if !hasOrganization(t, c.Node(2), 1) {
 				t.Error("a write was lost in the move")
 			}
 			want := c.Addresses()
@@ -178,9 +180,9 @@ func TestSurroundings05_nodesMove(t *testing.T) {
 }
 
 // Surroundings 8: a node that joins reads in the log of times when it was no member. Nobody may tell it that it was removed.
-func TestSurroundings08_joiningIsNoRemoval(t *testing.T) {
-	var lines book
-	c := clustertest.New(t, 1, clustertest.Options{Founders: 1, Configure: lines.written})
+func TestMembership_joiningNodeIsNotReportedAsRemoved(t *testing.T) {
+	var lines logRecorder
+	c := clustertest.New(t, 1, clustertest.Options{Founders: 1, Configure: lines.configure})
 	c.WaitReady()
 	for i := range 200 {
 		propose(t, c.Node(0), clustertest.CreateOrganization(i))
@@ -215,41 +217,41 @@ func TestSurroundings08_joiningIsNoRemoval(t *testing.T) {
 }
 
 // Surroundings 15: a member that is gone gets one line, and one when it is back.
-func TestSurroundings15_oneLineForEachEvent(t *testing.T) {
-	var lines book
-	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.written})
+func TestLiveness_logsEachChangeOnce(t *testing.T) {
+	var lines logRecorder
+	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
 	c.WaitReady()
-	leader, gone := c.Leader(), c.Followers()[0]
+	leader, down := c.Leader(), c.Followers()[0]
 	clustertest.Eventually(t, "the log says that the level is raised", func() bool {
 		return len(lines.find("raised the region's level", fmt.Sprint("level=", command.MaxLevel))) > 0
 	}, nil)
 	before := len(lines.find())
-	c.Kill(gone)
+	c.Kill(down)
 	clustertest.Eventually(t, "the log says that a member is gone", func() bool { return len(lines.find("does not answer")) > 0 }, nil)
 	time.Sleep(2 * time.Second) // in which nothing more may be said
-	if said := lines.find()[before:]; len(said) != 1 || !strings.Contains(said[0], "member="+c.Name(gone)+" since=") {
-		t.Errorf("%d lines about one dead member:\n%s", len(said), strings.Join(said, "\n"))
+	if logged := lines.find()[before:]; len(logged) != 1 || !strings.Contains(logged[0], "member="+c.Name(down)+" since=") {
+		t.Errorf("%d lines about one dead member:\n%s", len(logged), strings.Join(logged, "\n"))
 	}
-	c.Start(gone)
-	clustertest.Eventually(t, "the log says that it is back", func() bool { return len(lines.find("answers again", "member="+c.Name(gone))) == 1 }, nil)
+	c.Start(down)
+	clustertest.Eventually(t, "the log says that it is back", func() bool { return len(lines.find("answers again", "member="+c.Name(down))) == 1 }, nil)
 	// serve puts the node's own name into every line, so a second "node" would hide it.
 	if found := lines.find(" node="); len(found) > 0 {
 		t.Errorf("lines with a second key node: %q", found)
 	}
-	noExit(t, c, leader)
+	wantNoExit(t, c, leader)
 }
 
 // Surroundings 2: names lead nowhere while the name servers are silent, and still the next leader is found at once.
-func TestSurroundings02_leaderDiesWhileNameServersAreSilent(t *testing.T) {
-	var silent atomic.Bool
-	named := func(address string) string { return strings.Replace(address, "127.0.0.1", "peer.test", 1) }
+func TestFailover_worksWhileDNSIsDown(t *testing.T) {
+	var dnsDown atomic.Bool
+	toHostName := func(address string) string { return strings.Replace(address, "127.0.0.1", "peer.test", 1) }
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
-		config.Advertise = named(config.Advertise)
+		config.Advertise = toHostName(config.Advertise)
 		for i := range config.Seeds {
-			config.Seeds[i] = named(config.Seeds[i])
+			config.Seeds[i] = toHostName(config.Seeds[i])
 		}
 		config.Resolve = func(ctx context.Context, _ string) ([]string, error) {
-			if silent.Load() {
+			if dnsDown.Load() {
 				<-ctx.Done()
 				return nil, ctx.Err()
 			}
@@ -259,11 +261,11 @@ func TestSurroundings02_leaderDiesWhileNameServersAreSilent(t *testing.T) {
 	c.WaitReady()
 	leader, survivor := c.Leader(), c.Followers()[0]
 	propose(t, c.Node(survivor), clustertest.CreateOrganization(1))
-	silent.Store(true)
+	dnsDown.Store(true)
 	c.Kill(leader)
-	began := time.Now()
+	start := time.Now()
 	propose(t, c.Node(survivor), clustertest.CreateOrganization(2))
-	if took := time.Since(began); took > 3*time.Second {
+	if took := time.Since(start); took > 3*time.Second {
 		t.Errorf("the first write passed %s after the leader's death; a silent name server alone takes 5 s", took)
 	}
 	c.Start(leader)

@@ -22,15 +22,15 @@ import (
 // Everything in its log counts, also what no majority may have had: it cannot be told apart from what was acknowledged. agree
 // is shown what there is before anything is written, and its error ends the restore. An interrupted restore leaves a
 // directory that no node starts on, and is repeated.
-func RestoreData(ctx context.Context, config Config, dir string, agree func(storage.BackupSummary) error) (storage.BackupSummary, error) {
-	summary, err := restoreData(ctx, config, dir, agree)
+func RestoreData(ctx context.Context, config Config, dir string, confirm func(storage.BackupSummary) error) (storage.BackupSummary, error) {
+	summary, err := restoreData(ctx, config, dir, confirm)
 	if err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
 	return summary, nil
 }
 
-func restoreData(ctx context.Context, config Config, dir string, agree func(storage.BackupSummary) error) (summary storage.BackupSummary, err error) {
+func restoreData(ctx context.Context, config Config, dir string, confirm func(storage.BackupSummary) error) (summary storage.BackupSummary, err error) {
 	if config, err = config.withDefaults(); err != nil {
 		return summary, err
 	}
@@ -46,40 +46,40 @@ func restoreData(ctx context.Context, config Config, dir string, agree func(stor
 	}
 	disk, err := config.openDisk(dir)
 	if err != nil {
-		return summary, onlyCopy(dir, err)
+		return summary, wrapOnlyCopyWarning(dir, err)
 	}
 	defer func() { err = errors.Join(err, disk.Close()) }()
 	view, err := replay(disk, config)
 	if err != nil {
-		return summary, onlyCopy(dir, err)
+		return summary, wrapOnlyCopyWarning(dir, err)
 	}
 	if view.Seq() == 0 {
 		return summary, fmt.Errorf("%s holds no change of the region: its node had received none", dir)
 	}
-	if err := config.checkMember(view); err != nil {
+	if err := config.checkNotRemoved(view); err != nil {
 		return summary, err
 	}
 	summary = storage.Summarize(view)
 	summary.Key = config.Keyring.ActiveID()
-	if err := agree(summary); err != nil {
+	if err := confirm(summary); err != nil {
 		return summary, err
 	}
-	view = config.quiet(view)
+	view = config.withQuietMode(view)
 	if !inPlace {
 		return summary, config.writeRestored(view.Snapshot)
 	}
 	if err := storage.SuspendNodeFile(dir); err != nil {
 		return summary, err
 	}
-	record, err := config.adopt(disk, view.Snapshot)
+	nodeFile, err := config.initFromLedger(disk, view.Snapshot)
 	if err != nil {
 		return summary, err
 	}
-	return summary, record.Write(dir)
+	return summary, nodeFile.Write(dir)
 }
 
-// onlyCopy keeps an operator from the advice that errors have for a node whose region lives: to empty its directory.
-func onlyCopy(dir string, err error) error {
+// wrapOnlyCopyWarning keeps an operator from the advice that errors have for a node whose region lives: to empty its directory.
+func wrapOnlyCopyWarning(dir string, err error) error {
 	return fmt.Errorf("%s may be the only copy of the region's data, do not empty it: %w", dir, err)
 }
 
@@ -96,7 +96,7 @@ func sameFile(a, b string) bool {
 func replay(disk *storage.Storage, config Config) (*state.View, error) {
 	identity := config.Credentials.Identity()
 	var halted error
-	memory := fsm.New(state.Identity{Region: identity.Region, Cluster: identity.Cluster}, func(err error) { halted = err })
+	stateMachine := fsm.New(state.Identity{Region: identity.Region, Cluster: identity.Cluster}, func(err error) { halted = err })
 	snapshots, err := disk.Snapshots.List()
 	if err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func replay(disk *storage.Storage, config Config) (*state.View, error) {
 		if _, content, err = disk.Snapshots.Open(snapshots[0].ID); err != nil {
 			return nil, err
 		}
-		if err := memory.Restore(content); err != nil {
+		if err := stateMachine.Restore(content); err != nil {
 			return nil, err
 		}
 	}
@@ -121,9 +121,9 @@ func replay(disk *storage.Storage, config Config) (*state.View, error) {
 		if err := disk.Logs.GetLog(index, entry); err != nil {
 			return nil, fmt.Errorf("read log entry %d: %w", index, err)
 		}
-		if memory.Apply(entry); halted != nil {
+		if stateMachine.Apply(entry); halted != nil {
 			return nil, halted
 		}
 	}
-	return memory.View(), nil
+	return stateMachine.View(), nil
 }

@@ -15,12 +15,12 @@ import (
 	"domicile/internal/seal"
 )
 
-func agree(storage.BackupSummary) error { return nil }
+func confirmRestore(storage.BackupSummary) error { return nil }
 
-// refound restores a node from a directory, starts it, and lets the others join it with empty directories.
-func refound(t *testing.T, c *clustertest.Cluster, founder int, dir string, organizations int) {
+// recoverRegion restores a node from a directory, starts it, and lets the others join it with empty directories.
+func recoverRegion(t *testing.T, c *clustertest.Cluster, founder int, dir string, organizations int) {
 	t.Helper()
-	summary, err := cluster.RestoreData(t.Context(), c.Config(founder), dir, agree)
+	summary, err := cluster.RestoreData(t.Context(), c.Config(founder), dir, confirmRestore)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,11 +46,11 @@ func refound(t *testing.T, c *clustertest.Cluster, founder int, dir string, orga
 		}
 		return voters == 3
 	}, func() any { return c.Node(founder).Members() })
-	c.SameDigests()
+	c.WaitSameDigests()
 }
 
 // What a survivor has in its log counts, though no majority had it: it looks like what was acknowledged.
-func TestRestoreData_withAnUnfinishedTail(t *testing.T) {
+func TestRestoreData_includesUncommittedEntries(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitIdle() // or an entry of the leader's own may be the tail, and hold back the write
 	for i := range 10 {
@@ -68,14 +68,14 @@ func TestRestoreData_withAnUnfinishedTail(t *testing.T) {
 	c.Kill(leader)
 	c.Start(leader) // a second tail, of elections that nobody answers
 	c.Kill(leader)
-	refound(t, c, leader, c.DataDir(leader), 11)
-	if !has(t, c.Node((leader+1)%3), 9) {
+	recoverRegion(t, c, leader, c.DataDir(leader), 11)
+	if !hasOrganization(t, c.Node((leader+1)%3), 9) {
 		t.Error("an acknowledged write is lost")
 	}
 }
 
 // A member without a vote is as good a survivor, and its disk may be given to another node, which leaves it as it is.
-func TestRestoreData_ofALearnerOnAnotherNode(t *testing.T) {
+func TestRestoreData_acceptsDiskOfAnotherNonvoter(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Founders: 3, Configure: func(_ int, config *cluster.Config) {
 		config.Timing.Promote = time.Hour
 	}})
@@ -85,7 +85,7 @@ func TestRestoreData_ofALearnerOnAnotherNode(t *testing.T) {
 		propose(t, c.Node(i%3), clustertest.CreateOrganization(i))
 	}
 	c.WaitReady()
-	if !has(t, c.Node(learner), 9) {
+	if !hasOrganization(t, c.Node(learner), 9) {
 		t.Fatal("the learner lacks a write")
 	}
 	killAll(c)
@@ -94,11 +94,11 @@ func TestRestoreData_ofALearnerOnAnotherNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := cluster.RestoreData(t.Context(), c.Config(0), disk, agree); err == nil || !strings.Contains(err.Error(), "is not empty") {
+	if _, err := cluster.RestoreData(t.Context(), c.Config(0), disk, confirmRestore); err == nil || !strings.Contains(err.Error(), "is not empty") {
 		t.Errorf("restored over what is there: %v", err)
 	}
 	c.Wipe(0)
-	summary, err := cluster.RestoreData(t.Context(), c.Config(0), disk, agree)
+	summary, err := cluster.RestoreData(t.Context(), c.Config(0), disk, confirmRestore)
 	if err != nil || summary.Organizations != 10 {
 		t.Fatalf("restored %+v, %v", summary, err)
 	}
@@ -107,64 +107,64 @@ func TestRestoreData_ofALearnerOnAnotherNode(t *testing.T) {
 	}
 	c.Start(0)
 	c.WaitReady()
-	if !has(t, c.Node(0), 9) {
+	if !hasOrganization(t, c.Node(0), 9) {
 		t.Error("an acknowledged write is lost")
 	}
 }
 
-func TestRestoreData_refuses(t *testing.T) {
+func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	propose(t, c.Node(0), clustertest.CreateOrganization(1))
-	c.SameDigests() // the survivor has it
+	c.WaitSameDigests() // the survivor has it
 	dir := c.DataDir(0)
-	refused := func(config cluster.Config, dir, words string) {
+	wantError := func(config cluster.Config, dir, want string) {
 		t.Helper()
-		if _, err := cluster.RestoreData(t.Context(), config, dir, agree); err == nil || !strings.Contains(err.Error(), words) {
-			t.Errorf("answered %v, want %q", err, words)
+		if _, err := cluster.RestoreData(t.Context(), config, dir, confirmRestore); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("answered %v, want %q", err, want)
 		}
 	}
-	refused(c.Config(0), dir, "address already in use") // the node itself runs
+	wantError(c.Config(0), dir, "address already in use") // the node itself runs
 	c.Kill(0)
-	refused(c.Config(0), dir, "runs and holds data of this region")
+	wantError(c.Config(0), dir, "runs and holds data of this region")
 	c.Kill(1)
 	config := c.Config(1)
 	config.DataDir, config.Seeds = filepath.Join(t.TempDir(), "data"), nil
-	refused(config, c.DataDir(2), "is in use by another process") // a node that runs under other addresses
+	wantError(config, c.DataDir(2), "is in use by another process") // a node that runs under other addresses
 	killAll(c)
-	refused(c.Config(0), t.TempDir(), "no data directory of a node")
-	refused(c.Config(0), filepath.Join(dir, "nowhere"), "no data directory of a node")
+	wantError(c.Config(0), t.TempDir(), "no data directory of a node")
+	wantError(c.Config(0), filepath.Join(dir, "nowhere"), "no data directory of a node")
 	config = c.Config(0)
 	config.Keyring = seal.GenerateKeyring()
-	refused(config, dir, "unknown key")
+	wantError(config, dir, "unknown key")
 	config = c.Config(0)
 	config.Seeds = []string{"127.0.0.1:1"}
-	refused(config, dir, "not among its seeds")
+	wantError(config, dir, "not among its seeds")
 	other := clustertest.New(t, 1, clustertest.Options{Region: "eu"})
 	killAll(other)
-	refused(other.Config(0), dir, `belongs to region "test"`)
+	wantError(other.Config(0), dir, `belongs to region "test"`)
 
-	changedMind := errors.New("no")
-	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir, func(storage.BackupSummary) error { return changedMind }); !errors.Is(err, changedMind) {
+	errDeclined := errors.New("no")
+	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir, func(storage.BackupSummary) error { return errDeclined }); !errors.Is(err, errDeclined) {
 		t.Errorf("answered %v", err)
 	}
 	for i := range 3 { // nothing was changed: the region starts as it was
 		c.Start(i)
 	}
 	c.WaitReady()
-	if !has(t, c.Node(1), 1) {
+	if !hasOrganization(t, c.Node(1), 1) {
 		t.Error("an acknowledged write is lost")
 	}
 }
 
 // No node starts on what an interrupted restore leaves, whichever its last step was, and repeating it finishes it.
-func TestRestoreData_interrupted(t *testing.T) {
+func TestRestoreData_canBeRepeatedAfterInterruption(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	for i := range 5 {
 		propose(t, c.Node(i%3), clustertest.CreateOrganization(i))
 	}
-	c.SameDigests() // the survivor has them all
+	c.WaitSameDigests() // the survivor has them all
 	killAll(c)
 	dir := c.DataDir(0)
 	suspend := func() {
@@ -177,9 +177,9 @@ func TestRestoreData_interrupted(t *testing.T) {
 		}
 	}
 	suspend() // before the first thing was written
-	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir, agree); err != nil {
+	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir, confirmRestore); err != nil {
 		t.Fatal(err)
 	}
 	suspend() // before the last
-	refound(t, c, 0, dir, 5)
+	recoverRegion(t, c, 0, dir, 5)
 }

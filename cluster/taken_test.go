@@ -13,18 +13,18 @@ import (
 	"domicile/fsm/state"
 )
 
-func openToken(organization directory.OrganizationID, n int) command.Command {
+func createTokenCommand(organization directory.OrganizationID, n int) command.Command {
 	return command.Command{Organization: organization, Payload: &command.CreateToken{Tokens: []command.NewToken{{
 		ID: directory.TokenID(fmt.Sprintf("token-%d", n)), Hash: directory.Hash{1, byte(n), byte(n >> 8)}, Name: "IdP",
 	}}}}
 }
 
-func revoke(organization directory.OrganizationID, n int) command.Command {
+func revokeTokenCommand(organization directory.OrganizationID, n int) command.Command {
 	return command.Command{Organization: organization, Payload: &command.RevokeToken{ID: directory.TokenID(fmt.Sprintf("token-%d", n))}}
 }
 
-// accepts reports whether a node would let the bearer of a token in: it judges by its local view.
-func accepts(t *testing.T, node *cluster.Node, organization directory.OrganizationID, n int) bool {
+// acceptsToken reports whether a node would let the bearer of a token in: it judges by its local view.
+func acceptsToken(t *testing.T, node *cluster.Node, organization directory.OrganizationID, n int) bool {
 	t.Helper()
 	view, err := node.View(t.Context(), state.Local())
 	if err != nil {
@@ -39,16 +39,16 @@ func accepts(t *testing.T, node *cluster.Node, organization directory.Organizati
 }
 
 // Somebody who was told that a token is revoked finds it refused on every node at once, on whichever node it was said.
-func TestPropose_takenAwayIsTakenAwayEverywhere(t *testing.T) {
+func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	organization := clustertest.CreateOrganization(0)
 	propose(t, c.Node(0), organization)
 	for n := range 100 {
-		propose(t, c.Node(n%3), openToken(organization.Organization, n))
-		propose(t, c.Node((n+n/3)%3), revoke(organization.Organization, n))
+		propose(t, c.Node(n%3), createTokenCommand(organization.Organization, n))
+		propose(t, c.Node((n+n/3)%3), revokeTokenCommand(organization.Organization, n))
 		for node := range 3 {
-			if accepts(t, c.Node(node), organization.Organization, n) {
+			if acceptsToken(t, c.Node(node), organization.Organization, n) {
 				t.Fatalf("node %d accepts token %d after the answer that it is revoked", node, n)
 			}
 		}
@@ -57,44 +57,44 @@ func TestPropose_takenAwayIsTakenAwayEverywhere(t *testing.T) {
 
 // A member that is cut off holds the answer up until it refuses by itself, and then no more. What takes nothing away waits for
 // nobody.
-func TestPropose_takenAwayWaitsForTheCutoff(t *testing.T) {
+func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 	const cutoff = 1500 * time.Millisecond
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) { config.Timing.Cutoff = cutoff }})
 	c.WaitReady()
 	organization := clustertest.CreateOrganization(0)
 	propose(t, c.Node(0), organization)
 	for n := range 2 {
-		propose(t, c.Node(0), openToken(organization.Organization, n))
+		propose(t, c.Node(0), createTokenCommand(organization.Organization, n))
 	}
-	away, asked := c.Followers()[0], c.Followers()[1]
+	isolated, via := c.Followers()[0], c.Followers()[1]
 	clustertest.Eventually(t, "the follower accepts the token", func() bool {
-		return accepts(t, c.Node(away), organization.Organization, 0)
+		return acceptsToken(t, c.Node(isolated), organization.Organization, 0)
 	}, nil)
-	c.Network.Isolate(away)
+	c.Network.Isolate(isolated)
 
-	took := func(command command.Command) time.Duration {
-		began := time.Now()
+	timePropose := func(command command.Command) time.Duration {
+		start := time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		if _, err := c.Node(asked).Propose(ctx, command); err != nil {
+		if _, err := c.Node(via).Propose(ctx, command); err != nil {
 			t.Fatal(err)
 		}
-		return time.Since(began)
+		return time.Since(start)
 	}
-	if d := took(clustertest.CreateOrganization(1)); d > cutoff/2 {
+	if d := timePropose(clustertest.CreateOrganization(1)); d > cutoff/2 {
 		t.Errorf("a write that takes nothing away waited %s for a silent member", d)
 	}
-	first := took(revoke(organization.Organization, 0))
-	if accepts(t, c.Node(away), organization.Organization, 0) {
+	first := timePropose(revokeTokenCommand(organization.Organization, 0))
+	if acceptsToken(t, c.Node(isolated), organization.Organization, 0) {
 		t.Errorf("the silent member accepts a token that was revoked, after an answer that took %s", first)
 	}
 	if first > 2*cutoff {
 		t.Errorf("the answer took %s, longer than the member's cut-off", first)
 	}
-	took(revoke(organization.Organization, 1)) // the leader may be new, and learn only now that nobody has confirmed the member
+	timePropose(revokeTokenCommand(organization.Organization, 1)) // the leader may be new, and learn only now that nobody has confirmed the member
 	time.Sleep(cutoff)
-	propose(t, c.Node(asked), openToken(organization.Organization, 2))
-	if d := took(revoke(organization.Organization, 2)); d > cutoff/2 {
+	propose(t, c.Node(via), createTokenCommand(organization.Organization, 2))
+	if d := timePropose(revokeTokenCommand(organization.Organization, 2)); d > cutoff/2 {
 		t.Errorf("the answer waited %s for a member that refuses since long", d)
 	}
 }

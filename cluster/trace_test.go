@@ -16,7 +16,7 @@ import (
 )
 
 // One write is one trace, from the node that received it to the leader's log.
-func TestTrace_crossesTheLink(t *testing.T) {
+func TestTrace_propagatesToLeader(t *testing.T) {
 	dir := t.TempDir()
 	tracings := map[int]*telemetry.Tracing{}
 	path := func(node int) string { return filepath.Join(dir, fmt.Sprint(node)) }
@@ -36,17 +36,17 @@ func TestTrace_crossesTheLink(t *testing.T) {
 			t.Fatalf("flush node %d: %v", node, err)
 		}
 	}
-	received := traces(t, path(follower), "cluster.propose")
+	received := readTraceIDs(t, path(follower), "cluster.propose")
 	if len(received) != 1 {
 		t.Fatalf("the receiving node has %d traces", len(received))
 	}
-	if kept := traces(t, path(leader), "cluster.commit"); !slices.Contains(kept, received[0]) { // the leader writes for itself too
-		t.Errorf("the leader's spans are of traces %v, the receiving node's of %s", kept, received[0])
+	if leaderTraces := readTraceIDs(t, path(leader), "cluster.commit"); !slices.Contains(leaderTraces, received[0]) { // the leader writes for itself too
+		t.Errorf("the leader's spans are of traces %v, the receiving node's of %s", leaderTraces, received[0])
 	}
 }
 
-// traces returns the traces of the spans of a name.
-func traces(t *testing.T, path, name string) []string {
+// readTraceIDs returns the traces of the spans of a name.
+func readTraceIDs(t *testing.T, path, name string) []string {
 	t.Helper()
 	content, err := os.ReadFile(path)
 	if err != nil {

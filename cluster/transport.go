@@ -17,20 +17,20 @@ const transportTimeout = 10 * time.Second
 // transport carries raft's requests. It adds this package's optimizations to the workarounds of raftfix.
 type transport struct {
 	*raftfix.Transport
-	hush     *hush
-	starts   *headStarts
-	contacts contacts
-	node     *Node
-	pace     time.Duration // between a follower's last answer and the next heartbeat
+	idle           *idleSuppressor
+	sender         *earlySender
+	contacts       contacts
+	node           *Node
+	heartbeatDelay time.Duration // between a follower's last answer and the next heartbeat
 }
 
 func newTransport(n *Node) *transport {
 	var network raftfix.Network = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:          n.link.Streams(),
+		Stream:          n.link.StreamLayer(),
 		MaxPool:         raftfix.MaxPool,
 		MaxRPCsInFlight: 1, // no pipeline: it can deadlock (raft issues 611, 612)
 		Timeout:         transportTimeout,
-		Logger:          hclogger(n.logger),
+		Logger:          newRaftLogger(n.logger),
 	})
 	if n.intercept != nil {
 		network = n.intercept(network)
@@ -38,33 +38,33 @@ func newTransport(n *Node) *transport {
 	fixed := raftfix.NewTransport(network, n.storage.Logs, func() {
 		n.fail(ExitStalled, "the log contradicts the snapshot that was installed; the next start repairs it")
 	})
-	hush := newHush(n.stopped)
+	idle := newIdleSuppressor(n.stopped)
 	return &transport{
-		Transport: fixed,
-		hush:      hush,
-		node:      n,
-		pace:      min(n.config.Timing.Heartbeat/4, maxAge/2),
-		starts:    newHeadStarts(fixed.AppendEntries, hush.answered),
+		Transport:      fixed,
+		idle:           idle,
+		node:           n,
+		heartbeatDelay: min(n.config.Timing.Heartbeat/4, maxResponseAge/2),
+		sender:         newEarlySender(fixed.AppendEntries, idle.recordResponse),
 	}
 }
 
 // AppendEntries implements raft.Transport.
 func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if isHeartbeat(args) { // raft sends up to ten in each timeout, and they are most of what an idle region costs
-		time.Sleep(time.Until(t.contacts.last(id).Add(t.pace)))
+		time.Sleep(time.Until(t.contacts.last(id).Add(t.heartbeatDelay)))
 	}
 	if err := t.node.withholdEntries(id, to, args); err != nil {
 		return err
 	}
-	raftfix.BoundCommit(args)
-	if t.hush.hold(id, args) {
+	raftfix.LimitCommitIndex(args)
+	if t.idle.hold(id, args) {
 		*resp = raft.AppendEntriesResponse{RPCHeader: args.RPCHeader, Term: args.Term, LastLog: args.PrevLogEntry, Success: true}
 		return nil
 	}
-	err := t.starts.call(id, to, args, resp)
-	t.hush.answered(id, args, err == nil && resp.Success)
+	err := t.sender.sendOrWait(id, to, args, resp)
+	t.idle.recordResponse(id, args, err == nil && resp.Success)
 	if err == nil {
-		t.contacts.note(id)
+		t.contacts.record(id)
 	}
 	return err
 }
@@ -85,7 +85,7 @@ type contacts struct {
 	at map[raft.ServerID]time.Time // guarded by mu
 }
 
-func (c *contacts) note(id raft.ServerID) {
+func (c *contacts) record(id raft.ServerID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.at == nil {
@@ -101,9 +101,9 @@ func (c *contacts) last(id raft.ServerID) time.Time {
 	return c.at[id]
 }
 
-// keep forgets all but these.
-func (c *contacts) keep(servers []raft.Server) {
+// prune forgets all but these.
+func (c *contacts) prune(servers []raft.Server) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.at, func(id raft.ServerID, _ time.Time) bool { return !listed(servers, id) })
+	maps.DeleteFunc(c.at, func(id raft.ServerID, _ time.Time) bool { return !containsServer(servers, id) })
 }

@@ -10,61 +10,61 @@ import (
 	"domicile/fsm/wire"
 )
 
-// verdict is the first byte of every answer: whether the call was carried out, and if not, what the caller can do.
-type verdict byte
+// callStatus is the first byte of every answer: whether the call was carried out, and if not, what the caller can do.
+type callStatus byte
 
 const (
-	verdictDone    verdict = 0 // the call's own answer follows
-	verdictRetry   verdict = 1 // certainly not; try again once leadership has settled
-	verdictBusy    verdict = 2 // certainly not; give up now and come back later
-	verdictFailed  verdict = 3 // an error that trying again does not mend
-	verdictUnknown verdict = 4 // perhaps; try again once leadership has settled
-	verdictRefused verdict = 5 // a refusal whose kind and words are for the caller
+	statusOK       callStatus = 0 // the call's own answer follows
+	statusRetry    callStatus = 1 // certainly not; try again once leadership has settled
+	statusBusy     callStatus = 2 // certainly not; give up now and come back later
+	statusFailed   callStatus = 3 // an error that trying again does not mend
+	statusUnknown  callStatus = 4 // perhaps; try again once leadership has settled
+	statusRejected callStatus = 5 // a refusal whose kind and words are for the caller
 )
 
-func verdictOf(err error) verdict {
+func statusForError(err error) callStatus {
 	switch {
 	case errors.Is(err, errNotLeader):
-		return verdictRetry
-	case errors.Is(err, errUnknown), errors.Is(err, peer.ErrGivenUp), errors.Is(err, peer.ErrLink):
-		return verdictUnknown
+		return statusRetry
+	case errors.Is(err, errUnknown), errors.Is(err, peer.ErrAbandoned), errors.Is(err, peer.ErrLink):
+		return statusUnknown
 	case errors.Is(err, errBusy), errors.Is(err, errLate), directory.KindOf(err) == directory.KindUnavailable:
-		return verdictBusy
+		return statusBusy
 	}
 	if kind := directory.KindOf(err); kind != directory.KindInternal {
-		return verdictRefused
+		return statusRejected
 	}
-	return verdictFailed
+	return statusFailed
 }
 
 func encodeFailure(err error) []byte {
-	v := verdictOf(err)
-	w := wire.NewWriter([]byte{byte(v)})
-	if refusal, ok := errors.AsType[*directory.Error](err); ok && v == verdictRefused {
-		w.Uint(uint64(refusal.Kind))
-		w.Text(refusal.Detail)
+	status := statusForError(err)
+	w := wire.NewWriter([]byte{byte(status)})
+	if dirErr, ok := errors.AsType[*directory.Error](err); ok && status == statusRejected {
+		w.Uint(uint64(dirErr.Kind))
+		w.Text(dirErr.Detail)
 		return w.Bytes()
 	}
 	w.Text(err.Error())
 	return w.Bytes()
 }
 
-// openAnswer returns the call's own answer, or the peer's error as one of ours.
-func openAnswer(body []byte) (*wire.Reader, error) {
+// decodeResponse returns the call's own answer, or the peer's error as one of ours.
+func decodeResponse(body []byte) (*wire.Reader, error) {
 	if len(body) == 0 {
 		return nil, fmt.Errorf("%w: empty answer", wire.ErrMalformed)
 	}
 	r := wire.NewReader(string(body[1:]))
-	switch verdict(body[0]) {
-	case verdictDone:
+	switch callStatus(body[0]) {
+	case statusOK:
 		return r, nil
-	case verdictRetry:
+	case statusRetry:
 		return nil, peerError{text: r.Text(), kind: errNotLeader}
-	case verdictUnknown:
+	case statusUnknown:
 		return nil, peerError{text: r.Text(), kind: errUnknown}
-	case verdictBusy:
-		return nil, directory.Unavailable(retryLater(), nil, "%s", r.Text())
-	case verdictRefused:
+	case statusBusy:
+		return nil, directory.Unavailable(jitteredRetryAfter(), nil, "%s", r.Text())
+	case statusRejected:
 		kind := directory.Kind(r.Uint()) //nolint:gosec // a small number
 		return nil, directory.Errorf(kind, "", "%s", r.Text())
 	default:
@@ -81,12 +81,12 @@ type peerError struct {
 func (e peerError) Error() string { return "peer: " + e.text }
 func (e peerError) Unwrap() error { return e.kind }
 
-// unavailable is what a caller of this package gets when the node could not serve it in time.
-func unavailable(cause error, format string, args ...any) *directory.Error {
-	return directory.Unavailable(retryLater(), cause, format, args...)
+// unavailableError is what a caller of this package gets when the node could not serve it in time.
+func unavailableError(cause error, format string, args ...any) *directory.Error {
+	return directory.Unavailable(jitteredRetryAfter(), cause, format, args...)
 }
 
-// retryLater spreads the return of the refused over 1 to 3 seconds.
-func retryLater() time.Duration {
+// jitteredRetryAfter spreads the return of the refused over 1 to 3 seconds.
+func jitteredRetryAfter() time.Duration {
 	return time.Second + time.Duration(time.Now().UnixNano()%int64(2*time.Second))
 }

@@ -27,17 +27,17 @@ const (
 	// watchGoodbye is what a leader that leaves in order writes before it closes.
 	watchGoodbye = 'b'
 
-	watchPause    = 25 * time.Millisecond // between two tries
-	watchTries    = 20
-	watchYield    = 4                      // tries that are left to a voter with a better claim
-	watchQuestion = 150 * time.Millisecond // longest wait for another voter's word
+	takeoverInterval      = 25 * time.Millisecond // between two tries
+	takeoverAttempts      = 20
+	takeoverYieldAttempts = 4                      // tries that are left to a voter with a better claim
+	probeTimeout          = 150 * time.Millisecond // longest wait for another voter's word
 )
 
-type watch struct {
+type crashWatch struct {
 	raft       *raft.Raft
 	transport  raft.Transport
 	link       *peer.Link
-	callers    *peer.Callers
+	callers    *peer.Client
 	leadership *leadership
 	self       peer.Address
 	logger     *slog.Logger
@@ -47,20 +47,20 @@ type watch struct {
 	watchers map[peer.Conn]struct{} // of this node; guarded by mu
 }
 
-// beginPause is between the nodes that begin at the same time: a split vote costs an election timeout.
-const beginPause = 50 * time.Millisecond
+// electionStagger is between the nodes that begin at the same time: a split vote costs an election timeout.
+const electionStagger = 50 * time.Millisecond
 
-// begin asks for votes soon after the start, unless there is a leader: when every node was down there is none, and raft would first wait for its
+// startFirstElection asks for votes soon after the start, unless there is a leader: when every node was down there is none, and raft would first wait for its
 // heartbeat. Nodes that have a leader refuse (raft asks before it counts, by pre-vote). raft looks at its timer when that is made shorter, by
 // whatever it is.
-func (w *watch) begin(ctx context.Context) {
+func (w *crashWatch) startFirstElection(ctx context.Context) {
 	rank := time.Duration(0)
 	for _, server := range w.raft.GetConfiguration().Configuration().Servers {
 		if server.ID < w.self.ID {
 			rank++
 		}
 	}
-	if pause.For(ctx, rank*beginPause) != nil || w.leadership.current.Load().known() {
+	if pause.For(ctx, rank*electionStagger) != nil || w.leadership.current.Load().isKnown() {
 		return
 	}
 	config := w.raft.ReloadableConfig()
@@ -70,8 +70,8 @@ func (w *watch) begin(ctx context.Context) {
 	}
 }
 
-// hold is the watched side: it keeps the connection until the other end lets go.
-func (w *watch) hold(from peer.Conn) {
+// serveWatcher is the watched side: it keeps the connection until the other end lets go.
+func (w *crashWatch) serveWatcher(from peer.Conn) {
 	w.mu.Lock()
 	w.watchers[from] = struct{}{}
 	w.mu.Unlock()
@@ -81,8 +81,8 @@ func (w *watch) hold(from peer.Conn) {
 	w.mu.Unlock()
 }
 
-// goodbye tells the watchers that this node leaves in order.
-func (w *watch) goodbye() {
+// sendGoodbye tells the watchers that this node leaves in order.
+func (w *crashWatch) sendGoodbye() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for conn := range w.watchers {
@@ -92,35 +92,35 @@ func (w *watch) goodbye() {
 }
 
 // run watches the leader, until ctx ends.
-func (w *watch) run(ctx context.Context) {
+func (w *crashWatch) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		leader := w.leadership.current.Load()
-		if !leader.known() || leader.self {
+		if !leader.isKnown() || leader.self {
 			select {
 			case <-leader.changed:
 			case <-ctx.Done():
 			}
 			continue
 		}
-		if w.crashed(ctx, leader) {
-			w.succeed(ctx, leader)
+		if w.waitForCrash(ctx, leader) {
+			w.takeOver(ctx, leader)
 		}
 		// Whatever it was, do not redial in a tight loop while raft still names this leader.
 		select {
 		case <-leader.changed:
 		case <-ctx.Done():
-		case <-time.After(maxRetryPause):
+		case <-time.After(maxRetryDelay):
 		}
 	}
 }
 
-// crashed watches one leader. It returns true when the leader's process is gone, false when watching it has ended for any
+// waitForCrash watches one leader. It returns true when the leader's process is gone, false when watching it has ended for any
 // other reason.
-func (w *watch) crashed(ctx context.Context, leader *leader) bool {
+func (w *crashWatch) waitForCrash(ctx context.Context, leader *leader) bool {
 	conn, err := w.link.Dial(ctx, peer.ProtocolWatch, leader.address)
 	if err != nil {
 		// It may have crashed before it could be watched.
-		return refused(err) && w.leadership.current.Load() == leader
+		return isConnRefused(err) && w.leadership.current.Load() == leader
 	}
 	defer func() { _ = conn.NetConn().Close() }()
 	ended := make(chan error, 1)
@@ -135,13 +135,13 @@ func (w *watch) crashed(ctx context.Context, leader *leader) bool {
 	case <-ctx.Done():
 		return false
 	case err := <-ended:
-		return err != nil && w.leadership.current.Load() == leader && w.gone(ctx, leader.address)
+		return err != nil && w.leadership.current.Load() == leader && w.isProcessDown(ctx, leader.address)
 	}
 }
 
-// gone reports whether an address refuses connections: the machine is up, but the process is not.
-func (w *watch) gone(ctx context.Context, to peer.Address) bool {
-	ctx, cancel := context.WithTimeout(ctx, watchQuestion)
+// isProcessDown reports whether an address refuses connections: the machine is up, but the process is not.
+func (w *crashWatch) isProcessDown(ctx context.Context, to peer.Address) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	for {
 		conn, err := w.link.Dial(ctx, peer.ProtocolWatch, to)
@@ -150,47 +150,47 @@ func (w *watch) gone(ctx context.Context, to peer.Address) bool {
 			return false
 		}
 		// A dying process may lose its listener last: until then the kernel takes a connection and resets it.
-		if refused(err) || pause.For(ctx, time.Millisecond) != nil {
-			return refused(err)
+		if isConnRefused(err) || pause.For(ctx, time.Millisecond) != nil {
+			return isConnRefused(err)
 		}
 	}
 }
 
-// refused reports whether nothing listens there, which is more than silence.
-func refused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
+// isConnRefused reports whether nothing listens there, which is more than silence.
+func isConnRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
-// succeed starts an election if another voter agrees that the leader is gone, and repeats this until there is a leader. A split
+// takeOver starts an election if another voter agrees that the leader is gone, and repeats this until there is a leader. A split
 // vote would cost a whole election timeout, because a candidate cannot be made to retry sooner. So only the voter with the best
 // claim becomes a candidate; if it has not for several rounds, the others follow one at a time.
-func (w *watch) succeed(ctx context.Context, lost *leader) {
+func (w *crashWatch) takeOver(ctx context.Context, lost *leader) {
 	term := w.raft.CurrentTerm()
-	for try := range watchTries {
-		poll := w.consult(ctx, lost)
-		if !poll.seconded {
+	for attempt := range takeoverAttempts {
+		poll := w.pollVoters(ctx, lost)
+		if !poll.confirmed {
 			return
 		}
-		if try == 0 {
+		if attempt == 0 {
 			w.logger.Warn("the leader's process is gone", "leader", peer.NodeName(lost.address.ID), "voters_ahead", poll.ahead)
 		}
-		now := w.leadership.current.Load()
-		if now.known() && now.address != lost.address || w.raft.State() == raft.Leader {
+		current := w.leadership.current.Load()
+		if current.isKnown() && current.address != lost.address || w.raft.State() == raft.Leader {
 			return
 		}
 		switch seen := w.raft.CurrentTerm(); {
 		case seen > term:
 			term = seen // somebody else is trying
-		case poll.ahead == 0, try >= watchYield+poll.rank:
-			w.stand()
+		case poll.ahead == 0, attempt >= takeoverYieldAttempts+poll.rank:
+			w.campaign()
 			term++ // by this node's own candidacy
 		}
-		if pause.For(ctx, watchPause) != nil {
+		if pause.For(ctx, takeoverInterval) != nil {
 			return
 		}
 	}
 }
 
-// stand makes raft's main loop start an election, as the leader would to hand over.
-func (w *watch) stand() {
+// campaign makes raft's main loop start an election, as the leader would to hand over.
+func (w *crashWatch) campaign() {
 	w.metrics.crashTakeovers.Inc()
 	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
 		ProtocolVersion: raft.ProtocolVersionMax,
@@ -202,16 +202,16 @@ func (w *watch) stand() {
 	}
 }
 
-// opinion is what consulting the other voters gave.
-type opinion struct {
-	seconded bool // another voter finds the leader gone; alone, this node might be the one that is cut off
-	ahead    int  // voters with a better claim
-	rank     int  // voters with a smaller id
+// crashPoll is what consulting the other voters gave.
+type crashPoll struct {
+	confirmed bool // another voter finds the leader gone; alone, this node might be the one that is cut off
+	ahead     int  // voters with a better claim
+	rank      int  // voters with a smaller id
 }
 
-// consult asks the other voters. A node without a vote does not ask.
-func (w *watch) consult(ctx context.Context, lost *leader) opinion {
-	ctx, cancel := context.WithTimeout(ctx, watchQuestion)
+// pollVoters asks the other voters. A node without a vote does not ask.
+func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPoll {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var voters []peer.Address
 	for _, server := range w.raft.GetConfiguration().Configuration().Servers {
@@ -221,56 +221,56 @@ func (w *watch) consult(ctx context.Context, lost *leader) opinion {
 	}
 	own := slices.IndexFunc(voters, func(voter peer.Address) bool { return voter.ID == w.self.ID })
 	if own < 0 {
-		return opinion{}
+		return crashPoll{}
 	}
 	others := slices.Delete(voters, own, own+1)
-	var question wire.Writer
-	question.Text(string(lost.address.Server()))
-	answers := make(chan claim, len(others))
+	var req wire.Writer
+	req.Text(string(lost.address.Server()))
+	reports := make(chan voterReport, len(others))
 	for _, voter := range others {
-		go func() { answers <- w.ask(ctx, lost, voter, question.Bytes()) }()
+		go func() { reports <- w.fetchReport(ctx, lost, voter, req.Bytes()) }()
 	}
-	mine := claim{last: w.tip(ctx), id: w.self.ID}
-	var got opinion
+	mine := voterReport{last: w.lastIndex(ctx), id: w.self.ID}
+	var poll crashPoll
 	for range others {
-		theirs := <-answers
-		got.seconded = got.seconded || theirs.gone
-		if theirs.betterThan(mine) {
-			got.ahead++
+		theirs := <-reports
+		poll.confirmed = poll.confirmed || theirs.leaderDown
+		if theirs.isBetterThan(mine) {
+			poll.ahead++
 		}
 		if theirs.id < mine.id {
-			got.rank++
+			poll.rank++
 		}
 	}
-	return got
+	return poll
 }
 
-// tip returns the newest entry of this node's log, once raft's main loop has stored what it is at: the lost leader's last
+// lastIndex returns the newest entry of this node's log, once raft's main loop has stored what it is at: the lost leader's last
 // entries may just be arriving, and claims must not change while they are compared.
-func (w *watch) tip(ctx context.Context) uint64 {
-	_ = await(ctx, knockOn(w.raft))
+func (w *crashWatch) lastIndex(ctx context.Context) uint64 {
+	_ = await(ctx, pingRaft(w.raft))
 	return w.raft.LastIndex()
 }
 
-// claim is what a voter answers to callLost.
-type claim struct {
-	id   raft.ServerID
-	gone bool   // it finds the leader gone
-	last uint64 // newest entry in its log; 0 when it did not answer
+// voterReport is what a voter answers to callLost.
+type voterReport struct {
+	id         raft.ServerID
+	leaderDown bool   // it finds the leader gone
+	last       uint64 // newest entry in its log; 0 when it did not answer
 }
 
-func (c claim) betterThan(other claim) bool {
+func (c voterReport) isBetterThan(other voterReport) bool {
 	return c.last > other.last || c.last == other.last && c.id < other.id
 }
 
-func (w *watch) ask(ctx context.Context, lost *leader, voter peer.Address, question []byte) claim {
-	body, err := w.callers.Call(ctx, voter, lost.changed, callLost, question)
+func (w *crashWatch) fetchReport(ctx context.Context, lost *leader, voter peer.Address, req []byte) voterReport {
+	body, err := w.callers.Call(ctx, voter, lost.changed, callLost, req)
 	if err != nil {
-		return claim{id: voter.ID}
+		return voterReport{id: voter.ID}
 	}
-	answer, err := openAnswer(body)
+	resp, err := decodeResponse(body)
 	if err != nil {
-		return claim{id: voter.ID}
+		return voterReport{id: voter.ID}
 	}
-	return claim{id: voter.ID, gone: answer.Bool(), last: answer.Uint()}
+	return voterReport{id: voter.ID, leaderDown: resp.Bool(), last: resp.Uint()}
 }

@@ -6,18 +6,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// withholds reports whether this node, as the leader, must send nothing to a follower whose log ends at an index.
+// mustWithhold reports whether this node, as the leader, must send nothing to a follower whose log ends at an index.
 //
 // A voter that lacks the disputed entry would copy this node's version and give it a majority, although this node may lead only
 // by chance. That is for the operator to decide.
-func (n *Node) withholds(followerIndex uint64) bool {
+func (n *Node) mustWithhold(followerIndex uint64) bool {
 	return followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0
 }
 
 // withhold blocks a request for as long as withholds is true. It does not fail the request, because raft would then wait for up to
 // ten seconds after the dispute.
 func (n *Node) withhold(followerIndex uint64) error {
-	for n.withholds(followerIndex) {
+	for n.mustWithhold(followerIndex) {
 		if n.raft.State() != raft.Leader {
 			return errDisputed
 		}
@@ -29,7 +29,7 @@ func (n *Node) withhold(followerIndex uint64) error {
 // withholdEntries blocks a request with entries, unless the follower already has the disputed entry. The request does not show
 // that if the follower's response was lost, so an empty request probes the follower's log first.
 func (n *Node) withholdEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) error {
-	if len(args.Entries) == 0 || !n.withholds(args.PrevLogEntry) {
+	if len(args.Entries) == 0 || !n.mustWithhold(args.PrevLogEntry) {
 		return nil
 	}
 	var disputed raft.Log

@@ -9,43 +9,43 @@ import (
 )
 
 var applicationRule = putRule{
-	most: directory.MaxApplications, missing: "there is no application %q", exists: "application %s exists",
+	limit: directory.MaxApplications, missing: "there is no application %q", exists: "application %s exists",
 	tooMany: "a region has at most %d applications; delete one first",
 }
 
-func putApplication(tx *applying, p *command.PutApplication) (command.Result, *directory.Error) {
+func putApplication(tx *txn, p *command.PutApplication) (command.Result, *directory.Error) {
 	next := &directory.Application{
 		ID: p.ID, SecretHash: p.SecretHash, PreviousHash: p.PreviousHash, ApplicationFields: p.ApplicationFields,
 		Created: tx.now, Modified: tx.now, Version: tx.seq,
 	}
-	if refusal := asRefusal(next.Fits()); refusal != nil {
+	if refusal := asRefusal(next.ValidateForLedger()); refusal != nil {
 		return command.Result{}, refusal
 	}
-	old, had := tx.state.Application(p.ID)
-	if !had && p.ID == "" && p.ExpectVersion == 0 {
+	old, exists := tx.state.Application(p.ID)
+	if !exists && p.ID == "" && p.ExpectVersion == 0 {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "id", "an application needs an id")
 	}
-	was := cmp.Or(old, next)
-	if refusal := applicationRule.check(string(p.ID), p.ExpectVersion, had, was.Version, state.Applications.Count(tx.state)); refusal != nil {
+	base := cmp.Or(old, next)
+	if refusal := applicationRule.check(string(p.ID), p.ExpectVersion, exists, base.Version, state.Applications.Count(tx.state)); refusal != nil {
 		return command.Result{}, refusal
 	}
-	next.Created = was.Created
+	next.Created = base.Created
 	state.Applications.Put(tx.state, next)
-	tx.tellByHand("application.changed", string(p.ID), p.Name, between(tx, old, next, applicationValues)...)
-	return tx.changed(next.Created), nil
+	tx.auditManual("application.changed", string(p.ID), p.Name, auditDiff(tx, old, next, applicationValues)...)
+	return tx.changedResult(next.Created), nil
 }
 
-func deleteApplication(tx *applying, p *command.DeleteApplication) (command.Result, *directory.Error) {
+func deleteApplication(tx *txn, p *command.DeleteApplication) (command.Result, *directory.Error) {
 	application, ok := tx.state.Application(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no application %q", p.ID)
 	}
 	state.Applications.Delete(tx.state, application)
-	tx.tellByHand("application.deleted", string(p.ID), "", between(tx, application, nil, applicationValues)...)
-	return tx.changed(application.Created), nil
+	tx.auditManual("application.deleted", string(p.ID), "", auditDiff(tx, application, nil, applicationValues)...)
+	return tx.changedResult(application.Created), nil
 }
 
-func putSigningKey(tx *applying, p *command.PutSigningKey) (command.Result, *directory.Error) {
+func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *directory.Error) {
 	if !p.Use.Valid() {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "use", "there is no key use %q", p.Use)
 	}
@@ -72,5 +72,5 @@ func putSigningKey(tx *applying, p *command.PutSigningKey) (command.Result, *dir
 	// Later than the key before it, even where one stamp makes both: the time is their order.
 	created := max(tx.now, newest.Created+1)
 	tx.state.PutSigningKey(&directory.SigningKey{ID: p.ID, Use: p.Use, Private: p.Private, Public: p.Public, Created: created})
-	return tx.changed(created), nil
+	return tx.changedResult(created), nil
 }

@@ -18,8 +18,8 @@ func putApplicationCommand(id string, version uint64) *command.PutApplication {
 	}
 }
 
-func TestApplications_rules(t *testing.T) {
-	l := newLedger(t).raised()
+func TestPutApplication_validatesAndEnforcesLimit(t *testing.T) {
+	l := newLedger(t).raiseToLevel2()
 	for name, change := range map[string]func(*command.PutApplication){
 		"no id":         func(p *command.PutApplication) { p.ID = "" },
 		"no name":       func(p *command.PutApplication) { p.Name = "" },
@@ -31,37 +31,37 @@ func TestApplications_rules(t *testing.T) {
 			l.TB = t
 			bad := putApplicationCommand("portal", 0)
 			change(bad)
-			l.refuse("", bad, directory.KindInvalid)
+			l.mustReject("", bad, directory.KindInvalid)
 		})
 	}
 	l.TB = t
-	l.refuse("", putApplicationCommand("portal", 1), directory.KindNotFound)
+	l.mustReject("", putApplicationCommand("portal", 1), directory.KindNotFound)
 	first := l.do("", putApplicationCommand("portal", 0))
-	l.refuse("", putApplicationCommand("portal", 0), directory.KindConflict)
-	l.refuse("", putApplicationCommand("portal", first.Version+1), directory.KindStale)
+	l.mustReject("", putApplicationCommand("portal", 0), directory.KindConflict)
+	l.mustReject("", putApplicationCommand("portal", first.Version+1), directory.KindStale)
 	l.now++
 	second := putApplicationCommand("portal", first.Version)
-	second.SecretHash, second.PreviousHash = number(1), number(2)
+	second.SecretHash, second.PreviousHash = testHash(1), testHash(2)
 	l.do("", second)
 	a, _ := l.fsm.View().Application("portal")
-	if a.Created != dawn || a.Modified != dawn+1 || a.SecretHash != number(1) || a.PreviousHash != number(2) || a.Public() {
+	if a.Created != testEpoch || a.Modified != testEpoch+1 || a.SecretHash != testHash(1) || a.PreviousHash != testHash(2) || a.IsPublic() {
 		t.Errorf("application %+v", a)
 	}
 	for i := range directory.MaxApplications - 1 {
 		l.do("", putApplicationCommand(fmt.Sprint(i), 0))
 	}
-	l.refuse("", putApplicationCommand("more", 0), directory.KindTooLarge)
+	l.mustReject("", putApplicationCommand("more", 0), directory.KindTooLarge)
 	l.do("", &command.DeleteApplication{ID: "0"})
-	l.refuse("", &command.DeleteApplication{ID: "0"}, directory.KindNotFound)
+	l.mustReject("", &command.DeleteApplication{ID: "0"}, directory.KindNotFound)
 	l.do("", putApplicationCommand("more", 0))
 }
 
-func putKeyCommand(id, expect string) *command.PutSigningKey {
+func putSigningKeyCommand(id, expect string) *command.PutSigningKey {
 	return &command.PutSigningKey{ID: id, Use: directory.KeyIDToken, Private: seal.Sealed("private"), Public: "{}", Expect: expect}
 }
 
-func TestPutSigningKey(t *testing.T) {
-	l := newLedger(t).raised()
+func TestPutSigningKey_validatesAndOrdersKeys(t *testing.T) {
+	l := newLedger(t).raiseToLevel2()
 	for name, change := range map[string]func(*command.PutSigningKey){
 		"no use":     func(p *command.PutSigningKey) { p.Use = "" },
 		"no id":      func(p *command.PutSigningKey) { p.ID = "" },
@@ -71,27 +71,27 @@ func TestPutSigningKey(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
-			bad := putKeyCommand("a", "")
+			bad := putSigningKeyCommand("a", "")
 			change(bad)
-			l.refuse("", bad, directory.KindInvalid)
+			l.mustReject("", bad, directory.KindInvalid)
 		})
 	}
 	l.TB = t
 	// Two nodes want the first key: one of them makes it. The order is that of making, whatever the ids, even within one stamp.
-	results := l.send(l.command("", putKeyCommand("z", "")), l.command("", putKeyCommand("y", "")), l.command("", putKeyCommand("a", "z")))
+	results := l.send(l.command("", putSigningKeyCommand("z", "")), l.command("", putSigningKeyCommand("y", "")), l.command("", putSigningKeyCommand("a", "z")))
 	if results[0].Error != nil || directory.KindOf(results[1].Err()) != directory.KindStale || results[2].Error != nil {
 		t.Fatalf("results %+v", results)
 	}
-	l.refuse("", putKeyCommand("z", "a"), directory.KindConflict)
-	other := putKeyCommand("z", "")
+	l.mustReject("", putSigningKeyCommand("z", "a"), directory.KindConflict)
+	other := putSigningKeyCommand("z", "")
 	other.Use = directory.KeyClientAssertion
-	l.refuse("", other, directory.KindConflict)
+	l.mustReject("", other, directory.KindConflict)
 	other.ID = "other"
 	l.do("", other)
 	last := "a"
 	for i := range directory.MaxSigningKeys - 1 {
 		l.now += 1000
-		l.do("", putKeyCommand(fmt.Sprint(i), last))
+		l.do("", putSigningKeyCommand(fmt.Sprint(i), last))
 		last = fmt.Sprint(i)
 	}
 	var kids []string

@@ -15,8 +15,8 @@ import (
 // are remembered: one minute.
 const maxDeadline = directory.Time(60_000_000)
 
-// applying is one command being applied, tx for short: the state, the command's header and what every rule needs.
-type applying struct {
+// txn is one command being applied, tx for short: the state, the command's header and what every rule needs.
+type txn struct {
 	state          *state.State
 	id             command.RequestID
 	seq            uint64
@@ -26,19 +26,19 @@ type applying struct {
 	request        string // of the identity provider's, if it is one
 	importing      bool   // the command is a step of an import
 
-	subject   subject             // for the sync log
-	logged    uint32              // rows of the sync log so far
-	told      *directory.AuditRow // what the audit log tells of it; nil: nothing
-	ofCluster bool                // and the region's too, with the cluster that it names
+	subject       syncSubject         // for the sync log
+	logged        uint32              // rows of the sync log so far
+	auditRow      *directory.AuditRow // what the audit log tells of it; nil: nothing
+	auditInRegion bool                // and the region's too, with the cluster that it names
 
-	cause directory.Taking   // why people lose something, where the rule knows more than its kind
+	cause directory.LossStep // why people lose something, where the rule knows more than its kind
 	lost  []directory.Number // who lost a place in a group, or the account
 
-	signInOf *directory.User // whose invitation, credentials or linked account the command changes
+	signInUser *directory.User // whose invitation, credentials or linked account the command changes
 }
 
-func newApplying(s *state.State, c *command.Command) *applying {
-	tx := &applying{state: s, id: c.RequestID, seq: s.NextSeq(), now: s.At(), organizationID: c.Organization, actor: c.Actor}
+func newTxn(s *state.State, c *command.Command) *txn {
+	tx := &txn{state: s, id: c.RequestID, seq: s.NextSeq(), now: s.At(), organizationID: c.Organization, actor: c.Actor}
 	if c.Note != nil {
 		tx.request = c.Note.Request
 	}
@@ -47,116 +47,116 @@ func newApplying(s *state.State, c *command.Command) *applying {
 
 // applyFunc checks the rules of one kind and, if they hold, writes. It writes nothing when it returns a refusal. It fills
 // Version, Changed, Created and Modified of the result.
-type applyFunc func(tx *applying, p command.Payload) (command.Result, *directory.Error)
+type applyFunc func(tx *txn, p command.Payload) (command.Result, *directory.Error)
 
-// table has one row per kind.
-var table = map[command.Kind]applyFunc{
-	command.KindRaiseLevel:              on(raiseLevel),
-	command.KindCreateOrganization:      on(createOrganization),
-	command.KindUpdateOrganization:      in(updateOrganization),
-	command.KindDeleteOrganization:      in(deleteOrganization),
-	command.KindFreezeOrganization:      in(freezeOrganization),
-	command.KindCreateToken:             in(createToken),
-	command.KindRevokeToken:             in(revokeToken),
-	command.KindPutConnection:           in(putConnection),
-	command.KindDeleteConnection:        in(deleteConnection),
-	command.KindCreateUser:              in(createUser),
-	command.KindReplaceUser:             in(replaceUser),
-	command.KindDeleteUser:              in(deleteUser),
-	command.KindCreateGroup:             in(createGroup),
-	command.KindUpdateGroup:             in(updateGroup),
-	command.KindDeleteGroup:             in(deleteGroup),
-	command.KindOpenSession:             in(openSession),
-	command.KindCloseSession:            on(closeSession),
-	command.KindPutSettings:             on(putSettings),
-	command.KindNoteBackup:              on(noteBackup),
-	command.KindCreateSCIMClient:        in(createSCIMClient),
-	command.KindDeleteSCIMClient:        in(deleteSCIMClient),
-	command.KindTouchTokens:             on(touchTokens),
-	command.KindPutBrand:                in(putBrand),
-	command.KindPutSchema:               in(putSchema),
-	command.KindDeleteSchema:            in(deleteSchema),
-	command.KindStageMembers:            in(stageMembers),
-	command.KindAppendSyncLog:           in(appendSyncLog),
-	command.KindMarkNotified:            in(markNotified),
-	command.KindRestoreUser:             in(restoreUser),
-	command.KindEraseUser:               in(eraseUser),
-	command.KindConvertUsers:            in(convertUsers),
-	command.KindRenameUsers:             in(renameUsers),
-	command.KindPutConnectionRequest:    in(putConnectionRequest),
-	command.KindStepConnectionRequest:   in(stepConnectionRequest),
-	command.KindDeleteConnectionRequest: in(deleteConnectionRequest),
-	command.KindPutDomain:               in(putDomain),
-	command.KindCheckDomain:             in(checkDomain),
-	command.KindDeleteDomain:            in(deleteDomain),
-	command.KindPutProvider:             on(putProvider),
-	command.KindPutSigningKey:           on(putSigningKey),
-	command.KindPutApplication:          on(putApplication),
-	command.KindDeleteApplication:       on(deleteApplication),
-	command.KindEndSessions:             in(endSessions),
-	command.KindTouchSessions:           on(touchSessions),
-	command.KindCountAttempt:            on(countAttempt),
-	command.KindPutPasskey:              in(putPasskey),
-	command.KindDeleteCredentials:       in(deleteCredentials),
-	command.KindPutSetupLink:            in(putSetupLink),
-	command.KindDeletePasskey:           in(deletePasskey),
-	command.KindPutRecovery:             in(putRecovery),
-	command.KindOpenLocalSession:        in(openLocalSession),
-	command.KindDeleteLink:              in(deleteLink),
-	command.KindJoinSession:             in(joinSession),
-	command.KindRotateRefresh:           in(rotateRefresh),
-	command.KindAckMessages:             on(ackMessages),
-	command.KindRemindSecret:            in(remindSecret),
-	command.KindRecordRefusals:          in(recordRefusals),
-	command.KindOfferAlgorithm:          in(offerAlgorithm),
-	command.KindPinAlgorithm:            in(pinAlgorithm),
-	command.KindPutRole:                 on(putRole),
-	command.KindDeleteRole:              on(deleteRole),
-	command.KindPutTeam:                 in(putTeam),
-	command.KindDeleteTeam:              in(deleteTeam),
-	command.KindChangeGrants:            in(changeGrants),
-	command.KindPutAccess:               in(putAccess),
-	command.KindSendInvitation:          in(sendInvitation),
-	command.KindPutPhone:                in(putPhone),
-	command.KindConfirmPhone:            in(confirmPhone),
-	command.KindMoveRoot:                in(moveRoot),
-	command.KindStepProvisioning:        in(stepProvisioning),
-	command.KindRestoreLoss:             in(restoreLoss),
-	command.KindEndRestored:             in(endRestored),
-	command.KindCreateKey:               on(createKey),
-	command.KindOpenKey:                 on(openKey),
-	command.KindDeleteKey:               on(deleteKey),
-	command.KindMoveUser:                in(moveUser),
-	command.KindPutWebhook:              on(putWebhook),
-	command.KindDeleteWebhook:           on(deleteWebhook),
-	command.KindAckWebhook:              on(ackWebhook),
-	command.KindNoteNodes:               on(noteNodes),
-	command.KindRemoveNode:              on(removeNode),
-	command.KindKeepNode:                on(keepNode),
-	command.KindAllowNode:               on(allowNode),
-	command.KindEndQuiet:                on(endQuiet),
-	command.KindStepMove:                in(stepMove),
-	command.KindNoteArchive:             in(noteArchive),
-	command.KindStagePart:               on(stagePart),
-	command.KindDropParts:               on(dropParts),
-	command.KindArrive:                  on(arrive),
-	command.KindReseal:                  on(reseal),
-	command.KindPutReferences:           in(putReferences),
+// handlers has one row per kind.
+var handlers = map[command.Kind]applyFunc{
+	command.KindRaiseLevel:              handler(raiseLevel),
+	command.KindCreateOrganization:      handler(createOrganization),
+	command.KindUpdateOrganization:      orgHandler(updateOrganization),
+	command.KindDeleteOrganization:      orgHandler(deleteOrganization),
+	command.KindFreezeOrganization:      orgHandler(freezeOrganization),
+	command.KindCreateToken:             orgHandler(createToken),
+	command.KindRevokeToken:             orgHandler(revokeToken),
+	command.KindPutConnection:           orgHandler(putConnection),
+	command.KindDeleteConnection:        orgHandler(deleteConnection),
+	command.KindCreateUser:              orgHandler(createUser),
+	command.KindReplaceUser:             orgHandler(replaceUser),
+	command.KindDeleteUser:              orgHandler(deleteUser),
+	command.KindCreateGroup:             orgHandler(createGroup),
+	command.KindUpdateGroup:             orgHandler(updateGroup),
+	command.KindDeleteGroup:             orgHandler(deleteGroup),
+	command.KindOpenSession:             orgHandler(openSession),
+	command.KindCloseSession:            handler(closeSession),
+	command.KindPutSettings:             handler(putSettings),
+	command.KindNoteBackup:              handler(noteBackup),
+	command.KindCreateSCIMClient:        orgHandler(createSCIMClient),
+	command.KindDeleteSCIMClient:        orgHandler(deleteSCIMClient),
+	command.KindTouchTokens:             handler(touchTokens),
+	command.KindPutBrand:                orgHandler(putBrand),
+	command.KindPutSchema:               orgHandler(putSchema),
+	command.KindDeleteSchema:            orgHandler(deleteSchema),
+	command.KindStageMembers:            orgHandler(stageMembers),
+	command.KindAppendSyncLog:           orgHandler(appendSyncLog),
+	command.KindMarkNotified:            orgHandler(markNotified),
+	command.KindRestoreUser:             orgHandler(restoreUser),
+	command.KindEraseUser:               orgHandler(eraseUser),
+	command.KindConvertUsers:            orgHandler(convertUsers),
+	command.KindRenameUsers:             orgHandler(renameUsers),
+	command.KindPutConnectionRequest:    orgHandler(putConnectionRequest),
+	command.KindStepConnectionRequest:   orgHandler(stepConnectionRequest),
+	command.KindDeleteConnectionRequest: orgHandler(deleteConnectionRequest),
+	command.KindPutDomain:               orgHandler(putDomain),
+	command.KindCheckDomain:             orgHandler(checkDomain),
+	command.KindDeleteDomain:            orgHandler(deleteDomain),
+	command.KindPutProvider:             handler(putProvider),
+	command.KindPutSigningKey:           handler(putSigningKey),
+	command.KindPutApplication:          handler(putApplication),
+	command.KindDeleteApplication:       handler(deleteApplication),
+	command.KindEndSessions:             orgHandler(endSessions),
+	command.KindTouchSessions:           handler(touchSessions),
+	command.KindCountAttempt:            handler(countAttempt),
+	command.KindPutPasskey:              orgHandler(putPasskey),
+	command.KindDeleteCredentials:       orgHandler(deleteCredentials),
+	command.KindPutSetupLink:            orgHandler(putSetupLink),
+	command.KindDeletePasskey:           orgHandler(deletePasskey),
+	command.KindPutRecovery:             orgHandler(putRecovery),
+	command.KindOpenLocalSession:        orgHandler(openLocalSession),
+	command.KindDeleteLink:              orgHandler(deleteLink),
+	command.KindJoinSession:             orgHandler(joinSession),
+	command.KindRotateRefresh:           orgHandler(rotateRefresh),
+	command.KindAckMessages:             handler(ackMessages),
+	command.KindRemindSecret:            orgHandler(remindSecret),
+	command.KindRecordRefusals:          orgHandler(recordRefusals),
+	command.KindOfferAlgorithm:          orgHandler(offerAlgorithm),
+	command.KindPinAlgorithm:            orgHandler(pinAlgorithm),
+	command.KindPutRole:                 handler(putRole),
+	command.KindDeleteRole:              handler(deleteRole),
+	command.KindPutTeam:                 orgHandler(putTeam),
+	command.KindDeleteTeam:              orgHandler(deleteTeam),
+	command.KindChangeGrants:            orgHandler(changeGrants),
+	command.KindPutAccess:               orgHandler(putAccess),
+	command.KindSendInvitation:          orgHandler(sendInvitation),
+	command.KindPutPhone:                orgHandler(putPhone),
+	command.KindConfirmPhone:            orgHandler(confirmPhone),
+	command.KindMoveRoot:                orgHandler(moveRoot),
+	command.KindStepProvisioning:        orgHandler(stepProvisioning),
+	command.KindRestoreLoss:             orgHandler(restoreLoss),
+	command.KindEndRestored:             orgHandler(endRestored),
+	command.KindCreateKey:               handler(createKey),
+	command.KindOpenKey:                 handler(openKey),
+	command.KindDeleteKey:               handler(deleteKey),
+	command.KindMoveUser:                orgHandler(moveUser),
+	command.KindPutWebhook:              handler(putWebhook),
+	command.KindDeleteWebhook:           handler(deleteWebhook),
+	command.KindAckWebhook:              handler(ackWebhook),
+	command.KindNoteNodes:               handler(noteNodes),
+	command.KindRemoveNode:              handler(removeNode),
+	command.KindKeepNode:                handler(keepNode),
+	command.KindAllowNode:               handler(allowNode),
+	command.KindEndQuiet:                handler(endQuiet),
+	command.KindStepMove:                orgHandler(stepMove),
+	command.KindNoteArchive:             orgHandler(noteArchive),
+	command.KindStagePart:               handler(stagePart),
+	command.KindDropParts:               handler(dropParts),
+	command.KindArrive:                  handler(arrive),
+	command.KindReseal:                  handler(reseal),
+	command.KindPutReferences:           orgHandler(putReferences),
 
-	command.KindImport:      on(runImport),
-	command.KindPutSCIMID:   in(putSCIMID),
-	command.KindPutSCIMPath: in(putSCIMPath),
-	command.KindPutLink:     in(putLink),
+	command.KindImport:      handler(runImport),
+	command.KindPutSCIMID:   orgHandler(putSCIMID),
+	command.KindPutSCIMPath: orgHandler(putSCIMPath),
+	command.KindPutLink:     orgHandler(putLink),
 }
 
-// on makes an applyFunc of a function over one concrete payload.
-func on[P command.Payload](apply func(*applying, P) (command.Result, *directory.Error)) applyFunc {
-	return func(tx *applying, p command.Payload) (command.Result, *directory.Error) { return apply(tx, p.(P)) }
+// handler makes an applyFunc of a function over one concrete payload.
+func handler[P command.Payload](apply func(*txn, P) (command.Result, *directory.Error)) applyFunc {
+	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) { return apply(tx, p.(P)) }
 }
 
-// in is on for what is done in the command's organization, which must be there.
-func in[P command.Payload](apply func(*applying, *state.Organization, P) (command.Result, *directory.Error)) applyFunc {
-	return func(tx *applying, p command.Payload) (command.Result, *directory.Error) {
+// orgHandler is on for what is done in the command's organization, which must be there.
+func orgHandler[P command.Payload](apply func(*txn, *state.Organization, P) (command.Result, *directory.Error)) applyFunc {
+	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) {
 		o, refusal := tx.organization()
 		if refusal != nil {
 			return command.Result{}, refusal
@@ -167,25 +167,25 @@ func in[P command.Payload](apply func(*applying, *state.Organization, P) (comman
 
 // applyCommand applies one command at most once. The error stops the node; refusals are in the result.
 func (f *FSM) applyCommand(c *command.Command) (command.Result, error) {
-	if row, ok := f.state.Remembered(c.RequestID); ok {
+	if row, ok := f.state.RememberedResult(c.RequestID); ok {
 		r := wire.NewReader(row.Result)
 		result := command.DecodeResult(r)
 		return result, r.Done()
 	}
-	tx := newApplying(f.state, c)
-	refusal := tx.inTime(c.Deadline)
+	tx := newTxn(f.state, c)
+	refusal := tx.checkDeadline(c.Deadline)
 	var result command.Result
 	if refusal == nil {
 		result, refusal = tx.apply(c)
 	}
 	result.Seq, result.Error = tx.seq, refusal
 	if refusal == nil || refusal.Kind != directory.KindExpired {
-		f.state.Remember(dedup.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.toRemember(result)})
+		f.state.Remember(dedup.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.encodeForRetry(result)})
 	}
 	return result, nil
 }
 
-func (tx *applying) inTime(deadline directory.Time) *directory.Error {
+func (tx *txn) checkDeadline(deadline directory.Time) *directory.Error {
 	switch {
 	case deadline < tx.now:
 		return directory.Errorf(directory.KindExpired, "", "the request reached the ledger after its deadline")
@@ -196,35 +196,35 @@ func (tx *applying) inTime(deadline directory.Time) *directory.Error {
 }
 
 // apply applies a command by the rule of its kind, and writes its note to the sync log unless it is refused.
-func (tx *applying) apply(c *command.Command) (command.Result, *directory.Error) {
-	apply, ok := table[c.Payload.Kind()]
+func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
+	apply, ok := handlers[c.Payload.Kind()]
 	if !ok {
 		panic(fmt.Sprintf("no apply function for %s", c.Payload.Kind()))
 	}
-	if refusal := tx.moving(c.Payload.Kind()); refusal != nil {
+	if refusal := tx.checkNotMoving(c.Payload.Kind()); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := tx.deleting(c.Payload.Kind()); refusal != nil {
+	if refusal := tx.checkNotDeleting(c.Payload.Kind()); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if c.ProtectOwners {
-		apply = protectingOwners(apply)
+		apply = withOwnerProtection(apply)
 	}
 	result, refusal := apply(tx, c.Payload)
 	if refusal == nil && result.Changed {
-		tx.audit()
+		tx.writeAuditRow()
 	}
 	if refusal == nil && c.Note != nil {
-		tx.logNote(c.Note, result.Changed)
+		tx.logSyncNote(c.Note, result.Changed)
 	}
-	tx.endGiven()
-	less := feed.Tell(tx.state, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor, Request: tx.request})
-	tx.loseAccess(c.Payload, less)
+	tx.dropRedundantRestoredGrants()
+	reductions := feed.Emit(tx.state, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor, Request: tx.request})
+	tx.recordAccessLoss(c.Payload, reductions)
 	return result, refusal
 }
 
 // organization returns the command's organization for writing.
-func (tx *applying) organization() (*state.Organization, *directory.Error) {
+func (tx *txn) organization() (*state.Organization, *directory.Error) {
 	o, ok := tx.state.Write(tx.organizationID)
 	if !ok {
 		return nil, directory.Errorf(directory.KindNotFound, "", "there is no organization %q", tx.organizationID)
@@ -232,29 +232,29 @@ func (tx *applying) organization() (*state.Organization, *directory.Error) {
 	return o, nil
 }
 
-// changed is the result of a write to a resource that was created at some time.
-func (tx *applying) changed(created directory.Time) command.Result {
+// changedResult is the result of a write to a resource that was created at some time.
+func (tx *txn) changedResult(created directory.Time) command.Result {
 	return command.Result{Version: tx.seq, Changed: true, Created: created, Modified: tx.now}
 }
 
-// stale refuses an expected version that is not the present one.
-func stale(expected, present uint64) *directory.Error {
-	if expected == 0 || expected == present {
+// checkVersion refuses an expected version that is not the present one.
+func checkVersion(expected, current uint64) *directory.Error {
+	if expected == 0 || expected == current {
 		return nil
 	}
-	return directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", present, expected)
+	return directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", current, expected)
 }
 
-// overtaken is stale for what may be put while it is not there yet: who saw nothing must not undo what another has put since.
+// checkUpsertVersion is stale for what may be put while it is not there yet: who saw nothing must not undo what another has put since.
 // Before the third level the later one won.
-func (tx *applying) overtaken(expected, present uint64) *directory.Error {
-	if expected == 0 && present != 0 && tx.state.Level() >= command.ThirdLevel {
-		return directory.Errorf(directory.KindStale, "", "the resource is there by now, at version %d", present)
+func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
+	if expected == 0 && current != 0 && tx.state.Level() >= command.ThirdLevel {
+		return directory.Errorf(directory.KindStale, "", "the resource is there by now, at version %d", current)
 	}
-	return stale(expected, present)
+	return checkVersion(expected, current)
 }
 
-func raiseLevel(tx *applying, p *command.RaiseLevel) (command.Result, *directory.Error) {
+func raiseLevel(tx *txn, p *command.RaiseLevel) (command.Result, *directory.Error) {
 	if p.Level > command.MaxLevel {
 		panic(fmt.Sprintf("level %d is above this binary's %d: run a newer release", p.Level, command.MaxLevel))
 	}
@@ -262,23 +262,23 @@ func raiseLevel(tx *applying, p *command.RaiseLevel) (command.Result, *directory
 		return command.Result{Version: tx.state.Level()}, nil
 	}
 	if tx.state.Level() < command.FourthLevel && p.Level >= command.FourthLevel {
-		tx.handOverConverted()
+		tx.migrateConvertedUsers()
 	}
 	// A new ledger rises from level 1 in one step. An upgraded ledger rises from its release's level, and its founding time is unknown.
 	if tx.state.Level() == command.FirstLevel && p.Level >= command.NinthLevel {
 		tx.state.SetFounded(tx.now)
 	}
-	begins := tx.state.Level() < command.FifthLevel && p.Level >= command.FifthLevel
-	reachesTen := tx.state.Level() < command.TenthLevel && p.Level >= command.TenthLevel
-	if reachesTen {
+	startsFeed := tx.state.Level() < command.FifthLevel && p.Level >= command.FifthLevel
+	reachesLevel10 := tx.state.Level() < command.TenthLevel && p.Level >= command.TenthLevel
+	if reachesLevel10 {
 		tx.recordKeyCreators()
 	}
 	tx.state.SetLevel(p.Level)
-	if begins {
+	if startsFeed {
 		tx.state.BeginFeed(tx.seq)
 	}
-	if reachesTen {
+	if reachesLevel10 {
 		tx.dropErasuresOfTestCopies()
 	}
-	return tx.changed(tx.now), nil
+	return tx.changedResult(tx.now), nil
 }

@@ -11,39 +11,39 @@ import (
 	"domicile/fsm/state"
 )
 
-func stagePart(tx *applying, p *command.StagePart) (command.Result, *directory.Error) {
-	if tx.absent() != nil { // a repeated import; its index gets the answer
+func stagePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error) {
+	if tx.checkOrganizationAbsent() != nil { // a repeated import; its index gets the answer
 		return command.Result{}, nil
 	}
-	_, again := tx.state.Part(tx.organizationID, p.ID)
-	if !again && (state.ArchiveParts.Count(tx.state) >= directory.MaxWaitingParts || tx.state.WaitingBytes()+len(p.Content) > directory.MaxWaitingBytes) {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d MiB of archives may wait; finish or discard one first", directory.MaxWaitingBytes>>20)
+	_, exists := tx.state.Part(tx.organizationID, p.ID)
+	if !exists && (state.ArchiveParts.Count(tx.state) >= directory.MaxPendingArchiveParts || tx.state.PendingArchiveBytes()+len(p.Content) > directory.MaxPendingArchiveBytes) {
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d MiB of archives may wait; finish or discard one first", directory.MaxPendingArchiveBytes>>20)
 	}
 	state.ArchiveParts.Put(tx.state, &directory.ArchivePart{
-		Organization: tx.organizationID, ID: p.ID, Content: p.Content, Expires: tx.now + directory.ArchiveLife,
+		Organization: tx.organizationID, ID: p.ID, Content: p.Content, Expires: tx.now + directory.ArchiveTTL,
 	})
-	return tx.changed(tx.now), nil
+	return tx.changedResult(tx.now), nil
 }
 
-func dropParts(tx *applying, _ *command.DropParts) (command.Result, *directory.Error) {
+func dropParts(tx *txn, _ *command.DropParts) (command.Result, *directory.Error) {
 	tx.state.DropParts(tx.organizationID)
-	tx.state.NoteDiscard(tx.organizationID)
-	return tx.changed(tx.now), nil
+	tx.state.RecordDiscard(tx.organizationID)
+	return tx.changedResult(tx.now), nil
 }
 
-// arrivals are what the audit logs call each kind.
-var arrivals = map[directory.ArrivalKind]string{
+// arrivalEvents are what the audit logs call each kind.
+var arrivalEvents = map[directory.ArrivalKind]string{
 	directory.ArrivalMoved: "organization.arrived", directory.ArrivalCopied: "organization.copied", directory.ArrivalRestored: "organization.restored",
 }
 
-func arrive(tx *applying, p *command.Arrive) (command.Result, *directory.Error) {
-	a, refusal := tx.staged(p.Parts)
+func arrive(tx *txn, p *command.Arrive) (command.Result, *directory.Error) {
+	a, refusal := tx.readStagedArchive(p.Parts)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
 	o := a.Organization // in no view yet, so its records may still change
 	o.Record().Slug = cmp.Or(p.Slug, o.Record().Slug)
-	if refusal := tx.fits(a, p.Why); refusal != nil {
+	if refusal := tx.validateArrival(a, p.Why); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if p.Why != directory.ArrivalRestored {
@@ -51,42 +51,42 @@ func arrive(tx *applying, p *command.Arrive) (command.Result, *directory.Error) 
 	}
 	tx.seq = tx.state.Adopt(a)
 	if p.Why != directory.ArrivalRestored && tx.state.Level() >= command.TenthLevel {
-		tx.state.DropErasuresOfPresent(a.Organization)
+		tx.state.DropErasuresOfExistingUsers(a.Organization)
 	}
 	tx.state.Reseal(tx.organizationID, p.Secrets)
-	feed.TellArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
+	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
 		if webhook.Cursor == (directory.EventPosition{}) { // it has missed nothing; any other position asks for a snapshot
 			webhook.Cursor = o.EventsBefore(0)
 		}
 	}
 	for _, address := range append([]string{o.Record().RootEmail}, o.Record().BreakGlass...) {
-		if held, has := o.Credentials(address); address != "" && (!has || len(held.Passkeys) == 0) {
-			tx.message(directory.Message{Kind: directory.MessageSetup, Subject: address})
+		if creds, ok := o.Credentials(address); address != "" && (!ok || len(creds.Passkeys) == 0) {
+			tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: address})
 		}
 	}
 	if p.Why == directory.ArrivalMoved {
-		tx.state.NoteArrival(tx.organizationID)
-		tx.message(directory.Message{Kind: directory.MessageMove, Detail: directory.DetailArrived, Subject: p.From.Region.Name})
+		tx.state.RecordArrival(tx.organizationID)
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageMove, Detail: directory.DetailArrived, Subject: p.From.Region.Name})
 		state.Moves.Put(tx.state, &directory.Move{
 			Organization: tx.organizationID, State: directory.MoveArrived, Other: p.From, Frozen: p.Frozen, Modified: tx.now, Version: tx.seq,
 		})
 	}
-	tx.tellOfCluster(arrivals[p.Why], o, &p.From)
-	return tx.changed(o.Record().Created), nil
+	tx.auditTransfer(arrivalEvents[p.Why], o, &p.From)
+	return tx.changedResult(o.Record().Created), nil
 }
 
-// absent refuses to make an organization that is there.
-func (tx *applying) absent() *directory.Error {
-	if _, there := tx.state.Organization(tx.organizationID); there {
+// checkOrganizationAbsent refuses to make an organization that is there.
+func (tx *txn) checkOrganizationAbsent() *directory.Error {
+	if _, exists := tx.state.Organization(tx.organizationID); exists {
 		return directory.Errorf(directory.KindConflict, "id", "organization %s exists", tx.organizationID)
 	}
 	return nil
 }
 
-// staged reads the command's organization from its parts.
-func (tx *applying) staged(ids []directory.PartID) (*state.Arrival, *directory.Error) {
-	if refusal := tx.absent(); refusal != nil {
+// readStagedArchive reads the command's organization from its parts.
+func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *directory.Error) {
+	if refusal := tx.checkOrganizationAbsent(); refusal != nil {
 		return nil, refusal
 	}
 	var parts []io.Reader
@@ -109,19 +109,19 @@ func (tx *applying) staged(ids []directory.PartID) (*state.Arrival, *directory.E
 	return a, nil
 }
 
-// fits refuses an organization that needs what the region lacks, or what somebody else has.
-func (tx *applying) fits(a *state.Arrival, why directory.ArrivalKind) *directory.Error {
-	if arrivals[why] == "" {
-		return directory.Errorf(directory.KindInvalid, "", "there is no kind of arrival %d", why)
+// validateArrival refuses an organization that needs what the region lacks, or what somebody else has.
+func (tx *txn) validateArrival(a *state.Arrival, kind directory.ArrivalKind) *directory.Error {
+	if arrivalEvents[kind] == "" {
+		return directory.Errorf(directory.KindInvalid, "", "there is no kind of arrival %d", kind)
 	}
-	if refusal := tx.state.Move(tx.organizationID).Refusal(); refusal != nil && why != directory.ArrivalMoved {
+	if refusal := tx.state.Move(tx.organizationID).CheckWritable(); refusal != nil && kind != directory.ArrivalMoved {
 		return refusal
 	}
 	fields := command.OrganizationFields(a.Record().OrganizationFields)
-	if refusal := namesFree(tx, &fields); refusal != nil {
+	if refusal := checkOrganizationUnique(tx, &fields); refusal != nil {
 		return refusal
 	}
-	if tx.state.Clashes(a) {
+	if tx.state.HasConflict(a) {
 		return directory.Errorf(directory.KindConflict, "", "another organization uses the same client of an identity provider, or the same credential")
 	}
 	for _, role := range usedRoles(a.Organization) {

@@ -15,10 +15,10 @@ import (
 	"domicile/internal/seal"
 )
 
-// lived returns a region of the newest level after a random history.
-func lived(t testing.TB, seed uint64, entries int) (*FSM, *world) {
-	f, w := newFSM(t), newWorld(seed)
-	w.level, w.connects, w.without = command.MaxLevel, seed%2 == 1, map[command.Kind]bool{command.KindDeleteOrganization: true}
+// newRandomRegion returns a region of the newest level after a random history.
+func newRandomRegion(t testing.TB, seed uint64, entries int) (*FSM, *generator) {
+	f, w := newFSM(t), newGenerator(seed)
+	w.level, w.favorConnections, w.without = command.MaxLevel, seed%2 == 1, map[command.Kind]bool{command.KindDeleteOrganization: true}
 	for i := range entries {
 		data, _ := w.entry(f.View())
 		apply(t, f, uint64(i+1), data)
@@ -29,19 +29,19 @@ func lived(t testing.TB, seed uint64, entries int) (*FSM, *world) {
 func archiveOf(t testing.TB, view *state.View, o *state.Organization) []byte {
 	t.Helper()
 	var archive bytes.Buffer
-	if err := view.Archive(&archive, o, state.Whole); err != nil {
+	if err := view.Archive(&archive, o, state.FullScope); err != nil {
 		t.Fatal(err)
 	}
 	return archive.Bytes()
 }
 
-// arriving is what makes an organization of an archive.
-func arriving(archive []byte) []command.Payload {
+// arrivalCommands is what makes an organization of an archive.
+func arrivalCommands(archive []byte) []command.Payload {
 	return []command.Payload{&command.StagePart{Content: string(archive)}, &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{{}}}}
 }
 
-// framesOf returns the frames of an archive, each with its tag in front.
-func framesOf(archive []byte) (frames []string) {
+// archiveFrames returns the frames of an archive, each with its tag in front.
+func archiveFrames(archive []byte) (frames []string) {
 	for r := wire.NewReader(string(archive)); r.Len() > 0; {
 		frames = append(frames, fmt.Sprint(r.Uint(), " ", r.Text()))
 	}
@@ -50,10 +50,10 @@ func framesOf(archive []byte) (frames []string) {
 
 // Whatever an organization has, it has again after it was deleted and has arrived, byte for byte; and a node that starts from a snapshot at any
 // step goes on like the others.
-func TestArrive_isWhatLeft(t *testing.T) {
+func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 	for seed := range uint64(8) {
-		f, w := lived(t, seed, 200)
-		twin := reborn(t, f)
+		f, w := newRandomRegion(t, seed, 200)
+		twin := cloneViaSnapshot(t, f)
 		step := func(data []byte) []command.Result {
 			apply(t, twin, 1, data)
 			results := apply(t, f, 1, data)
@@ -65,27 +65,27 @@ func TestArrive_isWhatLeft(t *testing.T) {
 		do := func(id directory.OrganizationID, payloads ...command.Payload) {
 			for _, p := range payloads {
 				c := command.Command{RequestID: seal.NewRequestID(), Deadline: f.View().At(), Organization: id, Payload: p}
-				entry := command.Entry{Region: home.Region, Cluster: home.Cluster, At: c.Deadline, Commands: [][]byte{c.Encode()}}
+				entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: c.Deadline, Commands: [][]byte{c.Encode()}}
 				if refusal := step(entry.Encode())[0].Error; refusal != nil {
 					t.Fatalf("seed %d: %s: %v", seed, p.Kind(), refusal)
 				}
-				twin = reborn(t, twin)
+				twin = cloneViaSnapshot(t, twin)
 			}
 		}
-		for _, named := range slices.Collect(f.View().Organizations()) {
-			id, plan := named.Record().ID, cmp.Or(named.Record().Plan, "p")
+		for _, org := range slices.Collect(f.View().Organizations()) {
+			id, plan := org.Record().ID, cmp.Or(org.Record().Plan, "p")
 			do("", &command.PutSettings{ExpectVersion: f.View().Settings().Version, SettingsFields: command.SettingsFields{
 				Plans: []directory.Plan{{Name: plan}}, DefaultPlan: plan,
 			}})
 			before, _ := f.View().Organization(id)
 			archive := archiveOf(t, f.View(), before)
 			do(id, &command.DeleteOrganization{})
-			do(id, arriving(archive)...)
+			do(id, arrivalCommands(archive)...)
 			after, _ := f.View().Organization(id)
-			was, is := framesOf(archive), framesOf(archiveOf(t, f.View(), after))
-			is = slices.DeleteFunc(is, func(frame string) bool { return strings.Contains(frame, "organization.arrived") })
-			if !slices.Equal(was[2:len(was)-1], is[2:len(is)-1]) || fmt.Sprint(before.Record()) != fmt.Sprint(after.Record()) {
-				t.Errorf("seed %d: %s had %d frames, and has %d or others", seed, id, len(was), len(is))
+			wantFrames, gotFrames := archiveFrames(archive), archiveFrames(archiveOf(t, f.View(), after))
+			gotFrames = slices.DeleteFunc(gotFrames, func(frame string) bool { return strings.Contains(frame, "organization.arrived") })
+			if !slices.Equal(wantFrames[2:len(wantFrames)-1], gotFrames[2:len(gotFrames)-1]) || fmt.Sprint(before.Record()) != fmt.Sprint(after.Record()) {
+				t.Errorf("seed %d: %s had %d frames, and has %d or others", seed, id, len(wantFrames), len(gotFrames))
 			}
 			restored, _ := twin.View().Organization(id)
 			for row := range restored.Events(directory.EventPosition{}) {
@@ -104,15 +104,15 @@ func TestArrive_isWhatLeft(t *testing.T) {
 // tryArrival has an archive arrive in an empty region.
 func tryArrival(t testing.TB, id directory.OrganizationID, archive []byte) (result command.Result, view *state.View) {
 	_, view = DryRun(newFSM(t).View(), command.Command{Payload: &command.RaiseLevel{Level: command.MaxLevel}})
-	for _, p := range arriving(archive) {
+	for _, p := range arrivalCommands(archive) {
 		result, view = DryRun(view, command.Command{Organization: id, Payload: p})
 	}
 	return result, view
 }
 
 // Anybody can make an archive. What it has of the region, such as a key of the operator, stays out.
-func TestArrive_takesOnlyTheOrganization(t *testing.T) {
-	s := state.New(home)
+func TestArrive_ignoresRegionRecords(t *testing.T) {
+	s := state.New(testIdentity)
 	s.SetLevel(command.MaxLevel)
 	s.PutOrganization(&directory.Organization{ID: "acme"})
 	for i, owner := range []directory.OrganizationID{"", "other", "acme"} {
@@ -134,7 +134,7 @@ func TestArrive_takesOnlyTheOrganization(t *testing.T) {
 
 func FuzzArrive(f *testing.F) {
 	for seed := range uint64(4) {
-		region, _ := lived(f, seed, 40)
+		region, _ := newRandomRegion(f, seed, 40)
 		for o := range region.View().Organizations() {
 			f.Add(string(o.Record().ID), archiveOf(f, region.View(), o))
 		}
@@ -146,7 +146,7 @@ func FuzzArrive(f *testing.F) {
 			if err := view.Snapshot(&snapshot); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := state.Restore(&snapshot, home, command.MaxLevel); err != nil {
+			if _, err := state.Restore(&snapshot, testIdentity, command.MaxLevel); err != nil {
 				t.Errorf("no node could start after this arrival: %v", err)
 			}
 		}

@@ -6,21 +6,21 @@ import (
 	"domicile/fsm/state"
 )
 
-func countAttempt(tx *applying, p *command.CountAttempt) (command.Result, *directory.Error) {
-	if refusal := attemptFits(tx, p); refusal != nil {
+func countAttempt(tx *txn, p *command.CountAttempt) (command.Result, *directory.Error) {
+	if refusal := validateAttempt(tx, p); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if p.Void {
 		return command.Result{}, nil
 	}
 	counted := make([]directory.Attempt, len(p.Counts))
-	fresh := 0
+	newKeys := 0
 	for i, count := range p.Counts {
 		next := directory.Attempt{Key: count.Key, Expires: p.Expires}
-		if present, ok := tx.state.Attempt(count.Key); !ok {
-			fresh++
-		} else if !present.Expired(tx.now) {
-			next = *present
+		if current, ok := tx.state.Attempt(count.Key); !ok {
+			newKeys++
+		} else if !current.Expired(tx.now) {
+			next = *current
 		}
 		if next.Tries >= count.Limit {
 			return command.Result{}, tooManyAttempts()
@@ -28,25 +28,25 @@ func countAttempt(tx *applying, p *command.CountAttempt) (command.Result, *direc
 		next.Tries++
 		counted[i] = next
 	}
-	if fresh > 0 && state.Attempts.Count(tx.state)+fresh > directory.MaxAttempts {
+	if newKeys > 0 && state.Attempts.Count(tx.state)+newKeys > directory.MaxAttempts {
 		return command.Result{}, tooManyAttempts()
 	}
 	for i := range counted {
 		state.Attempts.Put(tx.state, &counted[i])
 	}
-	return tx.changed(tx.now), nil
+	return tx.changedResult(tx.now), nil
 }
 
 func tooManyAttempts() *directory.Error {
 	return directory.Errorf(directory.KindTooLarge, "attempts", "too many attempts")
 }
 
-// attemptFits wants few keys, each once.
-func attemptFits(tx *applying, p *command.CountAttempt) *directory.Error {
+// validateAttempt wants few keys, each once.
+func validateAttempt(tx *txn, p *command.CountAttempt) *directory.Error {
 	if len(p.Counts) < 1 || len(p.Counts) > directory.MaxAttemptCounts {
 		return directory.Errorf(directory.KindInvalid, "counts", "a try counts for 1 to %d keys", directory.MaxAttemptCounts)
 	}
-	if p.Expires <= tx.now || p.Expires > tx.now+directory.MaxAttemptLife {
+	if p.Expires <= tx.now || p.Expires > tx.now+directory.MaxAttemptTTL {
 		return directory.Errorf(directory.KindInvalid, "expires", "tries are counted for a day at the most")
 	}
 	for i, count := range p.Counts {

@@ -11,24 +11,24 @@ import (
 )
 
 // The audit log tells who did what; refusals, no-ops and what is no person's doing leave no row.
-func TestAudit(t *testing.T) {
-	l := newLedger(t).raised().acme(2)
+func TestAudit_recordsAdministrativeChanges(t *testing.T) {
+	l := newLedger(t).raiseToLevel2().withAcme(2)
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme Corporation", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, Plan: "enterprise",
 	}
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
-	l.refuse("acme", &command.UpdateOrganization{ExpectVersion: 1, OrganizationFields: fields}, directory.KindStale)
-	l.do("acme", bearer("token", 1))
+	l.mustReject("acme", &command.UpdateOrganization{ExpectVersion: 1, OrganizationFields: fields}, directory.KindStale)
+	l.do("acme", bearerTokenCommand("token", 1))
 	l.do("acme", &command.CreateSCIMClient{ID: "client", Name: "Okta"})
 	l.do("acme", &command.CreateToken{Tokens: []command.NewToken{
-		{ID: "access", Hash: number(7), Kind: directory.TokenAccess, Client: "client"},
+		{ID: "access", Hash: testHash(7), Kind: directory.TokenAccess, Client: "client"},
 	}})
 	l.do("acme", &command.RevokeToken{ID: "token"})
 	l.do("acme", &command.DeleteSCIMClient{ID: "client"})
 	l.do("acme", &command.PutSchema{URN: "urn:acme:a", Resource: "User", Document: "{}"})
 	l.do("acme", &command.DeleteSchema{URN: "urn:acme:a"})
-	l.do("acme", l.signIn(0, 0))
+	l.do("acme", l.signInCommand(0, 0))
 	l.do("acme", &command.EndSessions{User: userID(0), Cause: "owner"})
 	l.do("acme", &command.EndSessions{All: true, Cause: "owner"}) // none is left
 	l.do("acme", &command.DeleteLink{Connection: "connection", Issuer: "https://idp.example", Subject: string(userID(0))})
@@ -38,7 +38,7 @@ func TestAudit(t *testing.T) {
 	l.do("acme", &command.DeleteUser{ID: userID(0)})
 	l.do("acme", &command.EraseUser{ID: userID(0)})
 	l.do("acme", &command.DeleteConnection{ID: "connection"})
-	got := l.audit()
+	got := l.auditLines()
 	for i, want := range []string{
 		"connection.deleted connection", "user.erased user-0", "user.restored user-0", "users.converted  2", "link.deleted connection",
 		"sessions.ended user-0 owner", "schema.deleted urn:acme:a", "schema.changed urn:acme:a", "client.deleted client",
@@ -57,23 +57,23 @@ func TestAudit(t *testing.T) {
 }
 
 // How people sign in without a provider is told, too, by address; an invited person's own sign-ins are not.
-func TestAudit_credentials(t *testing.T) {
+func TestAudit_recordsCredentialChanges(t *testing.T) {
 	const address = "root@acme.example"
-	l := second(t, 0)
+	l := newSessionLedger(t, 0)
 	l.invite("a", "a@acme.example")
-	l.reorganize(func(f *command.OrganizationFields) { f.BreakGlass = []string{"glass@acme.example"} })
-	before := len(l.audit())
-	l.do("acme", &command.PutSetupLink{Email: address, Handle: "handle", Hash: number(1), Expires: l.now + 60_000_000})
-	l.do("acme", l.passkey(address, 0))
-	l.do("acme", &command.PutRecovery{Email: address, Hashes: []directory.Hash{number(2)}})
-	l.do("acme", l.local(3, address))
-	l.do("acme", l.local(4, "glass@acme.example"))
-	invited := l.local(5, "a@acme.example")
+	l.updateAcme(func(f *command.OrganizationFields) { f.BreakGlass = []string{"glass@acme.example"} })
+	before := len(l.auditLines())
+	l.do("acme", &command.PutSetupLink{Email: address, Handle: "handle", Hash: testHash(1), Expires: l.now + 60_000_000})
+	l.do("acme", l.putPasskeyCommand(address, 0))
+	l.do("acme", &command.PutRecovery{Email: address, Hashes: []directory.Hash{testHash(2)}})
+	l.do("acme", l.localSignIn(3, address))
+	l.do("acme", l.localSignIn(4, "glass@acme.example"))
+	invited := l.localSignIn(5, "a@acme.example")
 	invited.User = "a"
 	l.do("acme", invited)
 	l.do("acme", &command.DeletePasskey{Email: address, ID: "key-0"})
 	l.do("acme", &command.DeleteCredentials{Email: address})
-	got := l.audit()
+	got := l.auditLines()
 	wantList(t, "audit", got[:len(got)-before],
 		"credentials.deleted "+address, "credentials.passkey_deleted "+address, "session.break_glass glass@acme.example session-4",
 		"session.local "+address+" session-3", "credentials.recovery_changed "+address, "credentials.passkey_added "+address,
@@ -81,16 +81,16 @@ func TestAudit_credentials(t *testing.T) {
 }
 
 // A ledger of level 1 is as the first release left it.
-func TestAudit_notInLevelOne(t *testing.T) {
-	l := newLedger(t).acme(0)
+func TestAudit_isEmptyAtLevelOne(t *testing.T) {
+	l := newLedger(t).withAcme(0)
 	if n := len(slices.Collect(l.organization("acme").Audit())); n != 0 {
 		t.Errorf("%d rows in a ledger of level 1", n)
 	}
-	l.refuse("acme", &command.CreateUser{ID: "new", Source: directory.SourceJIT, UserFields: fields(5, true)}, directory.KindInvalid)
-	l.raised()
-	l.do("acme", &command.CreateUser{ID: "new", Source: directory.SourceJIT, UserFields: fields(5, true)})
+	l.mustReject("acme", &command.CreateUser{ID: "new", Source: directory.SourceJIT, UserFields: testUserFields(5, true)}, directory.KindInvalid)
+	l.raiseToLevel2()
+	l.do("acme", &command.CreateUser{ID: "new", Source: directory.SourceJIT, UserFields: testUserFields(5, true)})
 	group := &command.CreateGroup{ID: "group", Source: directory.SourceJIT, GroupFields: command.GroupFields{DisplayNameKey: "group"}}
-	l.refuse("acme", group, directory.KindInvalid)
+	l.mustReject("acme", group, directory.KindInvalid)
 	if o := l.organization("acme"); o.UserCount(directory.SourceJIT) != 1 || o.UserCount(directory.SourceSCIM) != 0 {
 		t.Error("the just-in-time user is not one")
 	}
@@ -101,22 +101,22 @@ func TestAudit_notInLevelOne(t *testing.T) {
 }
 
 func TestAudit_bounded(t *testing.T) {
-	l := newLedger(t).raised().acme(0)
+	l := newLedger(t).raiseToLevel2().withAcme(0)
 	long := strings.Repeat("x", 5000)
 	for i := range directory.MaxAuditRows {
 		name := fmt.Sprintf("d%d.example", i%90)
 		l.do("acme", &command.PutDomain{Name: name, Challenge: fmt.Sprint("challenge", i)})
 	}
 	l.do("acme", putConnectionRequestCommand("request", "new"))
-	l.steps("request", directory.ConnectionRequestSubmitted)
+	l.stepRequest("request", directory.ConnectionRequestSubmitted)
 	l.do("acme", &command.EndSessions{All: true, Cause: long})
 	l.do("acme", &command.PutDomain{Name: "more.example", Challenge: "challenge"})
 	if n := len(slices.Collect(l.organization("acme").Audit())); n != directory.MaxAuditRows {
 		t.Errorf("%d rows, want %d", n, directory.MaxAuditRows)
 	}
-	wide := directory.AuditRow{Actor: long, Subject: long, Detail: long}.Fit()
-	if len(wide.Detail) > directory.MaxAuditDetail || len(wide.Subject) > 320 || len(wide.Actor) > 200 {
-		t.Errorf("a wide row has %d, %d and %d bytes", len(wide.Actor), len(wide.Subject), len(wide.Detail))
+	truncated := directory.AuditRow{Actor: long, Subject: long, Detail: long}.Truncate()
+	if len(truncated.Detail) > directory.MaxAuditDetail || len(truncated.Subject) > 320 || len(truncated.Actor) > 200 {
+		t.Errorf("a wide row has %d, %d and %d bytes", len(truncated.Actor), len(truncated.Subject), len(truncated.Detail))
 	}
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)

@@ -12,36 +12,36 @@ import (
 	"domicile/fsm/state"
 )
 
-// value is what a field of something is, by the field's name in the API.
-type value struct {
-	field string
-	items []string // one, or those of a list; none: it is empty
-	mute  bool     // that it changed may be told, and never what it is: a secret
+// auditValue is what a field of something is, by the field's name in the API.
+type auditValue struct {
+	field  string
+	items  []string // one, or those of a list; none: it is empty
+	secret bool     // that it changed may be told, and never what it is: a secret
 }
 
-// between returns what the audit log tells of the difference between two records, nil for none.
-func between[T any](tx *applying, before, after *T, values func(*T) []value) []directory.AuditChange {
-	if !tx.byHand() { // as nearly always: it costs nothing
+// auditDiff returns what the audit log tells of the difference between two records, nil for none.
+func auditDiff[T any](tx *txn, before, after *T, values func(*T) []auditValue) []directory.AuditChange {
+	if !tx.shouldAuditManual() { // as nearly always: it costs nothing
 		return nil
 	}
-	of := func(record *T) []value {
+	valuesOf := func(record *T) []auditValue {
 		if record == nil {
 			return nil
 		}
 		return values(record)
 	}
-	return differences(of(before), of(after))
+	return diffValues(valuesOf(before), valuesOf(after))
 }
 
-// differences returns what changed. Of long lists only the items that came or went are told.
-func differences(before, after []value) []directory.AuditChange {
+// diffValues returns what changed. Of long lists only the items that came or went are told.
+func diffValues(before, after []auditValue) []directory.AuditChange {
 	var all []directory.AuditChange
-	find := func(in []value, field string) value {
-		i := slices.IndexFunc(in, func(v value) bool { return v.field == field })
+	find := func(values []auditValue, field string) auditValue {
+		i := slices.IndexFunc(values, func(v auditValue) bool { return v.field == field })
 		if i < 0 {
-			return value{}
+			return auditValue{}
 		}
-		return in[i]
+		return values[i]
 	}
 	longer := after
 	if len(before) > len(after) {
@@ -49,75 +49,77 @@ func differences(before, after []value) []directory.AuditChange {
 	}
 	for _, v := range longer {
 		old, next := find(before, v.field).items, find(after, v.field).items
-		if one := slices.Concat(old, next); slices.Equal(old, next) || len(one) == 1 && (one[0] == "false" || one[0] == "0") {
+		if both := slices.Concat(old, next); slices.Equal(old, next) || len(both) == 1 && (both[0] == "false" || both[0] == "0") {
 			continue // that nothing was chosen, of something new or gone, says nothing
 		}
-		if change := (directory.AuditChange{Field: v.field}); v.mute {
+		if change := (directory.AuditChange{Field: v.field}); v.secret {
 			all = append(all, change)
 			continue
 		}
-		if len(old)+len(next) > manyItems {
-			old, next = without(old, next), without(next, old)
+		if len(old)+len(next) > maxFullListItems {
+			old, next = subtractItems(old, next), subtractItems(next, old)
 		}
 		all = append(all, directory.AuditChange{Field: v.field, Old: strings.Join(old, ", "), New: strings.Join(next, ", ")})
 	}
 	return all
 }
 
-// manyItems is how many items of a list, before and after, are told although they stayed.
-const manyItems = 20
+// maxFullListItems is how many items of a list, before and after, are told although they stayed.
+const maxFullListItems = 20
 
-// without returns the items that others has not.
-func without(items, others []string) []string {
+// subtractItems returns the items that others has not.
+func subtractItems(items, others []string) []string {
 	known := make(map[string]bool, len(others))
 	for _, item := range others {
 		known[item] = true
 	}
-	var left []string
+	var remaining []string
 	for _, item := range items {
 		if !known[item] {
-			left = append(left, item)
+			remaining = append(remaining, item)
 		}
 	}
-	return left
+	return remaining
 }
 
-func text(field, v string) value {
+func stringValue(field, v string) auditValue {
 	if v == "" {
-		return value{field: field}
+		return auditValue{field: field}
 	}
-	return value{field: field, items: []string{v}}
+	return auditValue{field: field, items: []string{v}}
 }
 
-func list(field string, items []string) value { return value{field: field, items: items} }
+func listValue(field string, items []string) auditValue {
+	return auditValue{field: field, items: items}
+}
 
-// secret tells that something changed, and never what it is.
-func secret(field, sealed string) value {
+// secretValue tells that something changed, and never what it is.
+func secretValue(field, sealed string) auditValue {
 	if strings.Trim(sealed, "\x00") == "" { // there is none, or the hash of none
-		return value{field: field, mute: true}
+		return auditValue{field: field, secret: true}
 	}
-	return value{field: field, items: []string{sealed}, mute: true}
+	return auditValue{field: field, items: []string{sealed}, secret: true}
 }
 
-func truth(field string, v bool) value { return text(field, strconv.FormatBool(v)) }
+func boolValue(field string, v bool) auditValue { return stringValue(field, strconv.FormatBool(v)) }
 
-func amount[T ~int | ~int64](field string, v T) value {
-	return text(field, strconv.FormatInt(int64(v), 10))
+func intValue[T ~int | ~int64](field string, v T) auditValue {
+	return stringValue(field, strconv.FormatInt(int64(v), 10))
 }
 
-func moment(field string, at directory.Time) value {
+func timeValue(field string, at directory.Time) auditValue {
 	if at == 0 {
-		return value{field: field}
+		return auditValue{field: field}
 	}
-	return text(field, at.UTC().Format("2006-01-02T15:04:05Z"))
+	return stringValue(field, at.UTC().Format("2006-01-02T15:04:05Z"))
 }
 
-func seconds(field string, d directory.Time) value { return amount(field, d/1_000_000) }
+func durationValue(field string, d directory.Time) auditValue { return intValue(field, d/1_000_000) }
 
-// origin leaves out what of a web address may be a secret: all that comes before its host and after it.
-func origin(field, address string) value {
+// originValue leaves out what of a web address may be a secret: all that comes before its host and after it.
+func originValue(field, address string) auditValue {
 	if address == "" {
-		return value{field: field}
+		return auditValue{field: field}
 	}
 	scheme, rest, _ := strings.Cut(address, "://")
 	host, path := rest, ""
@@ -128,57 +130,57 @@ func origin(field, address string) value {
 	if path != "" {
 		host += "/…"
 	}
-	return text(field, scheme+"://"+host)
+	return stringValue(field, scheme+"://"+host)
 }
 
 // organizationValues has every field, so organizationChanges also uses it to find out whether anything changed.
-func organizationValues(o *directory.Organization) []value {
-	return tagged("", reflect.ValueOf(o.OrganizationFields))
+func organizationValues(o *directory.Organization) []auditValue {
+	return structValues("", reflect.ValueOf(o.OrganizationFields))
 }
 
-// tagged returns the fields of a struct in their order, each under the name in its tag "audit". A directory.Time is a duration.
-func tagged(prefix string, fields reflect.Value) (all []value) {
+// structValues returns the fields of a struct in their order, each under the name in its tag "audit". A directory.Time is a duration.
+func structValues(prefix string, fields reflect.Value) (all []auditValue) {
 	for field, v := range fields.Fields() {
 		name := prefix + field.Tag.Get("audit")
 		switch typed := v.Interface().(type) {
 		case []string:
-			all = append(all, list(name, typed))
+			all = append(all, listValue(name, typed))
 		case directory.Time:
-			all = append(all, seconds(name, typed))
+			all = append(all, durationValue(name, typed))
 		default:
 			if v.Kind() == reflect.Struct {
-				all = append(all, tagged(name+".", v)...)
+				all = append(all, structValues(name+".", v)...)
 			} else {
-				all = append(all, text(name, fmt.Sprint(typed)))
+				all = append(all, stringValue(name, fmt.Sprint(typed)))
 			}
 		}
 	}
 	return all
 }
 
-func userValues(u *directory.User) []value {
-	return []value{text("user_name", u.UserName), text("display_name", u.DisplayName), list("emails", u.Emails), truth("active", u.Active)}
+func userValues(u *directory.User) []auditValue {
+	return []auditValue{stringValue("user_name", u.UserName), stringValue("display_name", u.DisplayName), listValue("emails", u.Emails), boolValue("active", u.Active)}
 }
 
-func registrationValues(c *directory.Connection) []value {
-	return []value{
-		text("issuer", c.Issuer), text("client_id", c.ClientID), secret("client_secret", string(c.ClientSecret)),
-		moment("client_secret_expires_at", c.SecretExpires), list("domains", c.Domains), truth("enabled", c.Enabled),
-		text("auth_method", string(c.AuthMethod)), list("scopes", c.Scopes), text("response_mode", string(c.ResponseMode)), text("prompt", c.Prompt),
-		amount("max_age", c.MaxAge), list("acr_values", c.ACRValues), truth("shared_redirect", c.SharedRedirect),
-		truth("just_in_time", c.JustInTime), truth("vouches_for_domains", c.Authoritative),
+func registrationValues(c *directory.Connection) []auditValue {
+	return []auditValue{
+		stringValue("issuer", c.Issuer), stringValue("client_id", c.ClientID), secretValue("client_secret", string(c.ClientSecret)),
+		timeValue("client_secret_expires_at", c.SecretExpires), listValue("domains", c.Domains), boolValue("enabled", c.Enabled),
+		stringValue("auth_method", string(c.AuthMethod)), listValue("scopes", c.Scopes), stringValue("response_mode", string(c.ResponseMode)), stringValue("prompt", c.Prompt),
+		intValue("max_age", c.MaxAge), listValue("acr_values", c.ACRValues), boolValue("shared_redirect", c.SharedRedirect),
+		boolValue("just_in_time", c.JustInTime), boolValue("vouches_for_domains", c.Authoritative),
 	}
 }
 
-func requestValues(r *directory.ConnectionRequest) []value {
-	return append(registrationValues(r.Registration()), list("break_glass", r.BreakGlass), truth("phone.may_change", r.Phone.MayChange),
-		truth("phone.must_confirm", r.Phone.MustConfirm), truth("directory_sync", r.DirectorySync))
+func requestValues(r *directory.ConnectionRequest) []auditValue {
+	return append(registrationValues(r.ToConnection()), listValue("break_glass", r.BreakGlass), boolValue("phone.may_change", r.Phone.MayChange),
+		boolValue("phone.must_confirm", r.Phone.MustConfirm), boolValue("directory_sync", r.DirectorySync))
 }
 
-func accessValues(o *state.Organization) []value {
+func accessValues(o *state.Organization) []auditValue {
 	s := o.Rules().Settings()
-	rules := s.InForce()
-	named := func(id directory.ResourceID) string {
+	rules := s.ActiveRules()
+	groupName := func(id directory.ResourceID) string {
 		if group, ok := o.GroupByOrigin(id); ok {
 			return group.DisplayName
 		}
@@ -186,37 +188,37 @@ func accessValues(o *state.Organization) []value {
 	}
 	roles, teams := make([]string, len(rules.Roles)), make([]string, len(rules.Teams))
 	for i, m := range rules.Roles {
-		roles[i] = named(m.Group) + ": " + string(m.Role)
+		roles[i] = groupName(m.Group) + ": " + string(m.Role)
 	}
 	for i, m := range rules.Teams {
-		teams[i] = named(m.Group) + ": " + cmp.Or(o.TeamName(m.Team), string(m.Team)) + " (" + string(m.Role) + ")"
+		teams[i] = groupName(m.Group) + ": " + cmp.Or(o.TeamName(m.Team), string(m.Team)) + " (" + string(m.Role) + ")"
 	}
-	return []value{
-		text("mode", s.Mode.String()), truth("waiting", s.Waiting), truth("owner_by_group", s.OwnerByGroup), text("default_role", string(rules.DefaultRole)),
-		list("roles", roles), list("filter", rules.Filter), text("team_role", string(rules.TeamRole)), list("teams", teams),
-		amount("guard.people", s.Guard.People), amount("guard.percent", s.Guard.Percent), seconds("guard.window", s.Guard.Window),
+	return []auditValue{
+		stringValue("mode", s.Mode.String()), boolValue("waiting", s.Waiting), boolValue("owner_by_group", s.OwnerByGroup), stringValue("default_role", string(rules.DefaultRole)),
+		listValue("roles", roles), listValue("filter", rules.Filter), stringValue("team_role", string(rules.TeamRole)), listValue("teams", teams),
+		intValue("guard.people", s.Guard.People), intValue("guard.percent", s.Guard.Percent), durationValue("guard.window", s.Guard.Window),
 	}
 }
 
-func keyValues(k *directory.Key) []value {
-	only := make([]string, len(k.Organizations))
+func keyValues(k *directory.Key) []auditValue {
+	orgIDs := make([]string, len(k.Organizations))
 	for i, o := range k.Organizations {
-		only[i] = string(o)
+		orgIDs[i] = string(o)
 	}
-	return []value{
-		text("name", k.Name), list("rights", k.Rights), list("organizations", only), origin("return_url", k.ReturnURL), moment("expires_at", k.Expires),
-		list("attributes", k.Attributes),
-	}
-}
-
-func webhookValues(w *directory.Webhook) []value {
-	return []value{
-		text("name", w.Name), origin("url", w.URL), list("types", w.Types), truth("paused", w.Paused), secret("secret", string(w.Secret)),
-		list("attributes", w.Attributes),
+	return []auditValue{
+		stringValue("name", k.Name), listValue("rights", k.Rights), listValue("organizations", orgIDs), originValue("return_url", k.ReturnURL), timeValue("expires_at", k.Expires),
+		listValue("attributes", k.Attributes),
 	}
 }
 
-func settingsValues(s *directory.Settings) []value {
+func webhookValues(w *directory.Webhook) []auditValue {
+	return []auditValue{
+		stringValue("name", w.Name), originValue("url", w.URL), listValue("types", w.Types), boolValue("paused", w.Paused), secretValue("secret", string(w.Secret)),
+		listValue("attributes", w.Attributes),
+	}
+}
+
+func settingsValues(s *directory.Settings) []auditValue {
 	plans, ports := make([]string, len(s.Plans)), make([]string, len(s.ProviderPorts))
 	for i, plan := range s.Plans {
 		plans[i] = plan.Name
@@ -232,21 +234,21 @@ func settingsValues(s *directory.Settings) []value {
 	for i, port := range s.ProviderPorts {
 		ports[i] = strconv.Itoa(int(port))
 	}
-	return []value{
-		list("plans", plans), text("default_plan", s.DefaultPlan), text("new_scim", s.NewSCIM.String()), truth("scim_without_sign_in", s.SCIMWithoutSignIn),
-		amount("request_rate", s.RequestRate), list("provider_ports", ports), amount("event_days", s.EventDays), amount("event_megabytes", s.EventMegabytes),
+	return []auditValue{
+		listValue("plans", plans), stringValue("default_plan", s.DefaultPlan), stringValue("new_scim", s.NewSCIM.String()), boolValue("scim_without_sign_in", s.SCIMWithoutSignIn),
+		intValue("request_rate", s.RequestRate), listValue("provider_ports", ports), intValue("event_days", s.EventDays), intValue("event_megabytes", s.EventMegabytes),
 	}
 }
 
-func applicationValues(a *directory.Application) []value {
-	return []value{
-		text("name", a.Name), list("redirect_uris", a.RedirectURIs), list("post_logout_redirect_uris", a.LogoutURIs),
-		text("backchannel_logout_uri", a.BackChannelURI), text("initiate_login_uri", a.InitiateURI), truth("default", a.Default),
-		text("description", a.Description), secret("client_secret", string(a.SecretHash[:])),
-		text("id_token_signed_response_alg", a.Algorithm), truth("refresh_tokens", a.RefreshTokens), list("attributes", a.Attributes),
+func applicationValues(a *directory.Application) []auditValue {
+	return []auditValue{
+		stringValue("name", a.Name), listValue("redirect_uris", a.RedirectURIs), listValue("post_logout_redirect_uris", a.LogoutURIs),
+		stringValue("backchannel_logout_uri", a.BackChannelURI), stringValue("initiate_login_uri", a.InitiateURI), boolValue("default", a.Default),
+		stringValue("description", a.Description), secretValue("client_secret", string(a.SecretHash[:])),
+		stringValue("id_token_signed_response_alg", a.Algorithm), boolValue("refresh_tokens", a.RefreshTokens), listValue("attributes", a.Attributes),
 	}
 }
 
-func roleValues(r *directory.Role) []value {
-	return []value{text("name", r.Name), text("description", r.Description)}
+func roleValues(r *directory.Role) []auditValue {
+	return []auditValue{stringValue("name", r.Name), stringValue("description", r.Description)}
 }

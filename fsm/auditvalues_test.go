@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// by applies a command of somebody.
-func (l *ledger) by(actor string, organization directory.OrganizationID, p command.Payload) {
+// changeAs applies a command of somebody.
+func (l *ledger) changeAs(actor string, organization directory.OrganizationID, p command.Payload) {
 	l.Helper()
 	c := l.command(organization, p)
 	c.Actor = actor
@@ -20,30 +20,30 @@ func (l *ledger) by(actor string, organization directory.OrganizationID, p comma
 	}
 }
 
-// spelled writes a row with who did it and each value before and after.
-func spelled(row *directory.AuditRow) string {
-	words := []string{row.Actor, row.Event, row.Subject}
+// formatAuditRow writes a row with who did it and each value before and after.
+func formatAuditRow(row *directory.AuditRow) string {
+	parts := []string{row.Actor, row.Event, row.Subject}
 	for _, c := range row.Changes {
-		words = append(words, fmt.Sprintf("%s[%s>%s]", c.Field, c.Old, c.New))
+		parts = append(parts, fmt.Sprintf("%s[%s>%s]", c.Field, c.Old, c.New))
 	}
-	return strings.Join(words, " ")
+	return strings.Join(parts, " ")
 }
 
 // What people do by hand is in the audit log, with who did it and from what to what, and what an identity provider does is not.
-func TestField_surroundings18_organization(t *testing.T) {
+func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
-	l.acme(1)
+	l.withAcme(1)
 	person := func(name string) command.UserFields {
-		f := fields(7, true)
+		f := testUserFields(7, true)
 		f.UserName, f.UserNameKey, f.DisplayName, f.Emails = "eve@acme.example", "eve@acme.example", name, []string{"eve@acme.example"}
 		return f
 	}
-	l.by("user:1", "acme", &command.CreateUser{ID: "eve", Source: directory.SourceInvited, UserFields: person("Eve")})
-	l.by("user:1", "acme", &command.ReplaceUser{ID: "eve", UserFields: person("Eve Adams")})
-	l.by("token:1", "acme", &command.ReplaceUser{ID: userID(0), UserFields: fields(0, false)})
-	l.by("operator", "acme", &command.PutWebhook{ID: "hook", Secret: []byte("sealed-1"), WebhookFields: directory.WebhookFields{Name: "Chat", URL: "https://chat.example/hidden/path"}})
-	l.by("user:1", "acme", &command.DeleteUser{ID: "eve"})
+	l.changeAs("user:1", "acme", &command.CreateUser{ID: "eve", Source: directory.SourceInvited, UserFields: person("Eve")})
+	l.changeAs("user:1", "acme", &command.ReplaceUser{ID: "eve", UserFields: person("Eve Adams")})
+	l.changeAs("token:1", "acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)})
+	l.changeAs("operator", "acme", &command.PutWebhook{ID: "hook", Secret: []byte("sealed-1"), WebhookFields: directory.WebhookFields{Name: "Chat", URL: "https://chat.example/hidden/path"}})
+	l.changeAs("user:1", "acme", &command.DeleteUser{ID: "eve"})
 	rows := slices.Collect(l.organization("acme").Audit())
 	for i, want := range []string{
 		"user:1 user.deleted eve user_name[eve@acme.example>] display_name[Eve Adams>] emails[eve@acme.example>] active[true>]",
@@ -51,11 +51,11 @@ func TestField_surroundings18_organization(t *testing.T) {
 		"user:1 user.changed eve display_name[Eve>Eve Adams]",
 		"user:1 user.invited eve user_name[>eve@acme.example] display_name[>Eve] emails[>eve@acme.example] active[>true]",
 	} {
-		if got := spelled(rows[i]); got != want {
+		if got := formatAuditRow(rows[i]); got != want {
 			t.Errorf("row %d is\n%s, want\n%s", i, got, want)
 		}
 	}
-	l.by("user:1", "acme", &command.EraseUser{ID: "eve"})
+	l.changeAs("user:1", "acme", &command.EraseUser{ID: "eve"})
 	for row := range l.organization("acme").Audit() {
 		if text := fmt.Sprint(*row); strings.Contains(text, "eve@") || strings.Contains(text, "Adams") || strings.Contains(text, "sealed") {
 			t.Errorf("after Eve was erased there is still %s", text)
@@ -67,17 +67,17 @@ func TestField_surroundings18_organization(t *testing.T) {
 }
 
 // The settings of an organization are told with their values.
-func TestField_surroundings18_settings(t *testing.T) {
+func TestAudit_recordsValuesOfOrganizationSettings(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
-	l.acme(0)
-	l.by("user:1", "acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+	l.withAcme(0)
+	l.changeAs("user:1", "acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme Corporation", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, Plan: "gold",
 		SignIn: directory.SignInPolicy{SessionIdle: 3600_000_000},
 	}})
 	for row := range l.organization("acme").Audit() {
 		const want = "user:1 organization.changed acme name[Acme>Acme Corporation] plan[>gold] sign_in.session_idle[0>3600]"
-		if got := spelled(row); got != want || row.Detail != "name, plan, sign_in" {
+		if got := formatAuditRow(row); got != want || row.Detail != "name, plan, sign_in" {
 			t.Errorf("%s (%s), want %s", got, row.Detail, want)
 		}
 		break
@@ -85,21 +85,21 @@ func TestField_surroundings18_settings(t *testing.T) {
 }
 
 // The region has a log of its own. Of a deleted organization it keeps for a year which it was, who deleted it and when.
-func TestField_surroundings18_region(t *testing.T) {
+func TestRegionAudit_keepsDeletedOrganizationsForAYear(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
-	l.acme(1)
-	l.by("operator", "", &command.PutSettings{SettingsFields: command.SettingsFields{RequestRate: 50}})
-	l.by("key:1", "", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})
-	l.by("key:1", "", &command.NoteBackup{Began: l.now, Seq: 7, Size: 8})
-	l.by("operator", "acme", &command.DeleteOrganization{})
-	told := func() (all []string) {
+	l.withAcme(1)
+	l.changeAs("operator", "", &command.PutSettings{SettingsFields: command.SettingsFields{RequestRate: 50}})
+	l.changeAs("key:1", "", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})
+	l.changeAs("key:1", "", &command.NoteBackup{Began: l.now, Seq: 7, Size: 8})
+	l.changeAs("operator", "acme", &command.DeleteOrganization{})
+	regionRows := func() (all []string) {
 		for row := range l.fsm.View().RegionAudit() {
-			all = append(all, spelled(row)+" "+string(row.Organization))
+			all = append(all, formatAuditRow(row)+" "+string(row.Organization))
 		}
 		return all
 	}
-	wantList(t, "the region's log", told(),
+	wantList(t, "the region's log", regionRows(),
 		"operator organization.deleted acme acme", "key:1 backup.taken 7 ", "key:1 role.changed auditor name[>Auditor] ",
 		"operator settings.changed  request_rate[0>50] ", "operator organization.created acme acme")
 	for range directory.MaxRegionAudit + 5 {
@@ -107,15 +107,15 @@ func TestField_surroundings18_region(t *testing.T) {
 		l.do("", &command.NoteBackup{Began: l.now, Seq: 7, Size: 8})
 	}
 	const organizations = 2
-	if all := told(); len(all) != directory.MaxRegionAudit+organizations || all[len(all)-organizations] != "operator organization.deleted acme acme" {
+	if all := regionRows(); len(all) != directory.MaxRegionAudit+organizations || all[len(all)-organizations] != "operator organization.deleted acme acme" {
 		t.Errorf("%d rows, the last are %q", len(all), all[len(all)-organizations:])
 	}
-	if again := reborn(t, l.fsm); again.View().Digest() != l.fsm.View().Digest() {
+	if restored := cloneViaSnapshot(t, l.fsm); restored.View().Digest() != l.fsm.View().Digest() {
 		t.Error("a restored node has another log")
 	}
-	l.now += directory.RegionAuditLife
-	l.by("operator", "", &command.PutRole{ID: "other", RoleFields: directory.RoleFields{Name: "Other"}})
-	if all := told(); len(all) != 1 {
+	l.now += directory.RegionAuditRetention
+	l.changeAs("operator", "", &command.PutRole{ID: "other", RoleFields: directory.RoleFields{Name: "Other"}})
+	if all := regionRows(); len(all) != 1 {
 		t.Errorf("after a year there are %q", all)
 	}
 	if err := l.fsm.View().Check(); err != nil {
@@ -124,13 +124,13 @@ func TestField_surroundings18_region(t *testing.T) {
 }
 
 // What of an address may be a password or token is not in the audit log.
-func TestOrigin(t *testing.T) {
+func TestOriginValue_omitsSecretParts(t *testing.T) {
 	for address, want := range map[string]string{
 		"": "", "https://chat.example": "https://chat.example", "https://chat.example/": "https://chat.example",
 		"https://chat.example:8443/hidden": "https://chat.example:8443/…", "https://chat.example?token=hidden": "https://chat.example/…",
 		"https://hook:hidden@chat.example/a@b": "https://chat.example/…", "https://chat.example#hidden": "https://chat.example/…",
 	} {
-		if got := strings.Join(origin("url", address).items, ""); got != want {
+		if got := strings.Join(originValue("url", address).items, ""); got != want {
 			t.Errorf("of %s is told %s, want %s", address, got, want)
 		}
 	}

@@ -14,11 +14,11 @@ import (
 	"domicile/fsm/state"
 )
 
-// document is that of a group.
-var document = strings.Repeat("x", 850)
+// benchGroupDocument is that of a group.
+var benchGroupDocument = strings.Repeat("x", 850)
 
-// documentOf is what the SCIM service stores of a person of 1 KB.
-func documentOf(name, external string) string {
+// benchUserDocument is what the SCIM service stores of a person of 1 KB.
+func benchUserDocument(name, external string) string {
 	return fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"],`+
 		`"externalId":"%[2]s","userName":"%[1]s","name":{"formatted":"Given Family","familyName":"Family","givenName":"Given"},`+
 		`"displayName":"Firstname Lastname","nickName":"Nick","title":"Principal Engineer of Things","userType":"Employee","preferredLanguage":"en-US",`+
@@ -28,12 +28,12 @@ func documentOf(name, external string) string {
 		`"employeeNumber":"701984","costCenter":"4130","organization":"Universal","division":"Theme Park","department":"Tour Operations"}}`, name, external)
 }
 
-func bigUser(i int) *command.CreateUser {
+func benchUser(i int) *command.CreateUser {
 	id := fmt.Sprintf("2819c223-7f76-453a-919d-%012d", i)
 	name := fmt.Sprintf("firstname.lastname.%d@customer.example", i)
 	return &command.CreateUser{ID: directory.ResourceID(id), Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: name, UserNameKey: name, ExternalID: "00u" + id[24:], DisplayName: "Firstname Lastname",
-		Emails: []string{name}, Attributes: documentOf(name, "00u"+id[24:]),
+		Emails: []string{name}, Attributes: benchUserDocument(name, "00u"+id[24:]),
 	}}
 }
 
@@ -53,16 +53,16 @@ func (l *ledger) benchEntries(n, size int, payload func(i int) command.Payload) 
 	return entries
 }
 
-func newBench(b *testing.B, users int) *ledger {
+func newBenchLedger(b *testing.B, users int) *ledger {
 	l := newLedger(b)
-	l.now = dawn
+	l.now = testEpoch
 	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
 	l.do("organization-00000000-0000-0000-0000", &command.CreateOrganization{})
-	l.feed(l.benchEntries(users, 64, func(i int) command.Payload { return bigUser(i) }))
+	l.applyEntries(l.benchEntries(users, 64, func(i int) command.Payload { return benchUser(i) }))
 	return l
 }
 
-func (l *ledger) feed(entries [][]byte) {
+func (l *ledger) applyEntries(entries [][]byte) {
 	for _, data := range entries {
 		apply(l, l.fsm, l.index, data)
 	}
@@ -70,7 +70,7 @@ func (l *ledger) feed(entries [][]byte) {
 
 func BenchmarkApplyBatch(b *testing.B) {
 	replace := func(i int) command.Payload {
-		u := bigUser(i % 10_000)
+		u := benchUser(i % 10_000)
 		u.Active = i/10_000%2 == 1
 		return &command.ReplaceUser{ID: u.ID, UserFields: u.UserFields}
 	}
@@ -78,17 +78,17 @@ func BenchmarkApplyBatch(b *testing.B) {
 		users, size int
 		payload     func(i int) command.Payload
 	}{
-		"create/1":   {0, 1, func(i int) command.Payload { return bigUser(i) }},
-		"create/64":  {0, 64, func(i int) command.Payload { return bigUser(i) }},
+		"create/1":   {0, 1, func(i int) command.Payload { return benchUser(i) }},
+		"create/64":  {0, 64, func(i int) command.Payload { return benchUser(i) }},
 		"replace/1":  {10_000, 1, replace},
 		"replace/64": {10_000, 64, replace},
 	} {
 		b.Run(name, func(b *testing.B) {
-			l := newBench(b, c.users)
+			l := newBenchLedger(b, c.users)
 			entries := l.benchEntries(b.N, c.size, c.payload)
 			b.ReportAllocs()
 			b.ResetTimer()
-			l.feed(entries)
+			l.applyEntries(entries)
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "commands/s")
 		})
 	}
@@ -97,14 +97,14 @@ func BenchmarkApplyBatch(b *testing.B) {
 func BenchmarkAddMember(b *testing.B) {
 	for _, size := range []int{10, 10_000} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
-			l := newBench(b, size+1)
+			l := newBenchLedger(b, size+1)
 			members := make([]directory.ResourceID, size)
 			for i := range members {
-				members[i] = bigUser(i).ID
+				members[i] = benchUser(i).ID
 			}
-			group := &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{Attributes: document}, Members: members}
-			l.feed(l.benchEntries(1, 1, func(int) command.Payload { return group }))
-			last := []directory.ResourceID{bigUser(size).ID}
+			group := &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{Attributes: benchGroupDocument}, Members: members}
+			l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload { return group }))
+			last := []directory.ResourceID{benchUser(size).ID}
 			entries := l.benchEntries(b.N, 1, func(i int) command.Payload {
 				update := &command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Add: last}
 				if i%2 == 1 {
@@ -114,7 +114,7 @@ func BenchmarkAddMember(b *testing.B) {
 			})
 			b.ReportAllocs()
 			b.ResetTimer()
-			l.feed(entries)
+			l.applyEntries(entries)
 		})
 	}
 }
@@ -122,31 +122,31 @@ func BenchmarkAddMember(b *testing.B) {
 // BenchmarkCreateGroup makes a group of everybody and deletes it.
 func BenchmarkCreateGroup(b *testing.B) {
 	const people = 100_000
-	l := newBench(b, people)
+	l := newBenchLedger(b, people)
 	members := make([]directory.ResourceID, people)
 	for i := range members {
-		members[i] = bigUser(i).ID
+		members[i] = benchUser(i).ID
 	}
 	one := func(p command.Payload) [][]byte { return l.benchEntries(1, 1, func(int) command.Payload { return p }) }
 	change := directory.ChangeID{1}
-	create := &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{Attributes: document}, Staged: change}
+	create := &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{Attributes: benchGroupDocument}, Staged: change}
 	b.ReportAllocs()
 	for b.Loop() {
 		b.StopTimer()
 		for part := range slices.Chunk(members, directory.MaxStagedIDs) {
-			l.feed(one(&command.StageMembers{Change: change, Add: part}))
+			l.applyEntries(one(&command.StageMembers{Change: change, Add: part}))
 		}
 		runtime.GC()
 		b.StartTimer()
-		l.feed(one(create))
+		l.applyEntries(one(create))
 		b.StopTimer()
-		l.feed(one(&command.DeleteGroup{ID: "group"}))
+		l.applyEntries(one(&command.DeleteGroup{ID: "group"}))
 		b.StartTimer()
 	}
 }
 
 func BenchmarkDigest(b *testing.B) {
-	l := newBench(b, 100_000)
+	l := newBenchLedger(b, 100_000)
 	view := l.fsm.View()
 	for b.Loop() {
 		view.Digest()
@@ -155,8 +155,8 @@ func BenchmarkDigest(b *testing.B) {
 
 // BenchmarkRestore is most of a start: the snapshot of 100,000 people is read again.
 func BenchmarkRestore(b *testing.B) {
-	l := newBench(b, 0)
-	l.inChunks(func(i int) command.Payload { return bigUser(i) })
+	l := newBenchLedger(b, 0)
+	l.applyPerUser(func(i int) command.Payload { return benchUser(i) })
 	var snapshot bytes.Buffer
 	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
 		b.Fatal(err)
@@ -175,23 +175,23 @@ func BenchmarkHeap(b *testing.B) {
 	for name, prepare := range map[string]func(l *ledger) *FSM{
 		"created": func(l *ledger) *FSM { return l.fsm },
 		"replaced": func(l *ledger) *FSM {
-			l.inChunks(func(i int) command.Payload {
-				u := bigUser(i)
+			l.applyPerUser(func(i int) command.Payload {
+				u := benchUser(i)
 				u.Active = false
 				return &command.ReplaceUser{ID: u.ID, UserFields: u.UserFields}
 			})
 			return l.fsm
 		},
-		"restored": func(l *ledger) *FSM { return reborn(b, l.fsm) },
+		"restored": func(l *ledger) *FSM { return cloneViaSnapshot(b, l.fsm) },
 	} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				before := heap()
-				l := newBench(b, 0)
-				l.inChunks(func(i int) command.Payload { return bigUser(i) })
+				before := liveHeapBytes()
+				l := newBenchLedger(b, 0)
+				l.applyPerUser(func(i int) command.Payload { return benchUser(i) })
 				f := prepare(l)
 				l.fsm = nil
-				b.ReportMetric(float64(heap()-before)/heapUsers, "B/user")
+				b.ReportMetric(float64(liveHeapBytes()-before)/heapUsers, "B/user")
 				runtime.KeepAlive(f)
 			}
 		})
@@ -200,15 +200,15 @@ func BenchmarkHeap(b *testing.B) {
 
 const heapUsers = 100_000
 
-// inChunks feeds one command per user, with pauses in which the remembered results go.
-func (l *ledger) inChunks(payload func(i int) command.Payload) {
+// applyPerUser feeds one command per user, with pauses in which the remembered results go.
+func (l *ledger) applyPerUser(payload func(i int) command.Payload) {
 	for i := 0; i < heapUsers; i += 1000 {
-		l.feed(l.benchEntries(1000, 64, func(j int) command.Payload { return payload(i + j) }))
+		l.applyEntries(l.benchEntries(1000, 64, func(j int) command.Payload { return payload(i + j) }))
 		l.now += 2 * maxDeadline
 	}
 }
 
-func heap() uint64 {
+func liveHeapBytes() uint64 {
 	runtime.GC()
 	runtime.GC()
 	var stats runtime.MemStats
@@ -223,9 +223,9 @@ func benchSessions(b *testing.B, n int) *ledger {
 	l.do("", &command.RaiseLevel{Level: 2})
 	l.do(org, &command.CreateOrganization{})
 	connection := l.do(org, &command.PutConnection{ID: "connection", Issuer: "https://idp.example", ClientID: "client", Enabled: true})
-	l.feed(l.benchEntries(n, 64, func(i int) command.Payload { return bigUser(i) }))
-	l.feed(l.benchEntries(n, 64, func(i int) command.Payload {
-		u := bigUser(i)
+	l.applyEntries(l.benchEntries(n, 64, func(i int) command.Payload { return benchUser(i) }))
+	l.applyEntries(l.benchEntries(n, 64, func(i int) command.Payload {
+		u := benchUser(i)
 		return &command.OpenSession{
 			ID: directory.SessionID(fmt.Sprintf("61bbc4c8-7f76-453a-919d-%012d", i)), Hash: benchHash(i), User: u.ID, Connection: "connection",
 			ConnectionVersion: connection.Version, Transaction: benchHash(n + i), TransactionExpiry: l.now + 600_000_000,
@@ -234,7 +234,7 @@ func benchSessions(b *testing.B, n int) *ledger {
 			ProviderSID:    fmt.Sprintf("7f76-453a-%012d", i),
 		}
 	}))
-	if got := l.fsm.View().Sessions(); got != n {
+	if got := l.fsm.View().SessionCount(); got != n {
 		b.Fatalf("%d sessions, want %d", got, n)
 	}
 	return l
@@ -251,7 +251,7 @@ func benchHash(i int) (hash directory.Hash) {
 func BenchmarkEndSessions(b *testing.B) {
 	const size = 100_000
 	l := benchSessions(b, size)
-	subject := bigUser(size / 2).ExternalID
+	subject := benchUser(size / 2).ExternalID
 	for name, end := range map[string]*command.EndSessions{
 		"all":        {All: true},
 		"connection": {Connection: "connection"},
@@ -296,20 +296,20 @@ func BenchmarkSession(b *testing.B) {
 // BenchmarkFeedHeap reports how much memory events take for each MiB of their bound, where each holds a record that nobody has any more.
 func BenchmarkFeedHeap(b *testing.B) {
 	for b.Loop() {
-		l := newBench(b, 500)
-		kept := func(megabytes int) uint64 {
-			l.feed(l.benchEntries(1, 1, func(int) command.Payload {
+		l := newBenchLedger(b, 500)
+		heapWithLimit := func(megabytes int) uint64 {
+			l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload {
 				return &command.PutSettings{ExpectVersion: l.fsm.View().Settings().Version, SettingsFields: command.SettingsFields{EventMegabytes: megabytes}}
 			}))
-			l.inChunks(func(i int) command.Payload {
-				u := bigUser(i % 500)
-				u.Attributes = fmt.Sprint(l.now, i) + document
+			l.applyPerUser(func(i int) command.Payload {
+				u := benchUser(i % 500)
+				u.Attributes = fmt.Sprint(l.now, i) + benchGroupDocument
 				return &command.ReplaceUser{ID: u.ID, UserFields: u.UserFields}
 			})
-			return heap()
+			return liveHeapBytes()
 		}
-		least := kept(1)
-		b.ReportMetric(float64(kept(8)-least)/7/(1<<20), "MiB/MiB")
+		baseline := heapWithLimit(1)
+		b.ReportMetric(float64(heapWithLimit(8)-baseline)/7/(1<<20), "MiB/MiB")
 		runtime.KeepAlive(l)
 	}
 }
@@ -317,16 +317,16 @@ func BenchmarkFeedHeap(b *testing.B) {
 // BenchmarkPutAccess switches what groups lead to for 100,000 people, each in two of 50 groups: one command, whose events name everybody.
 func BenchmarkPutAccess(b *testing.B) {
 	const people, groups = 100_000, 50
-	l := newBench(b, people)
+	l := newBenchLedger(b, people)
 	for g := range groups {
 		var members []directory.ResourceID
 		for i := g; i < people; i += groups / 2 {
-			members = append(members, bigUser(i).ID)
+			members = append(members, benchUser(i).ID)
 		}
-		l.feed(l.benchEntries(1, 1, func(int) command.Payload {
+		l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload {
 			name := fmt.Sprint("group-", g)
 			return &command.CreateGroup{ID: directory.ResourceID(name), Source: directory.SourceSCIM, Members: members, GroupFields: command.GroupFields{
-				DisplayName: name, DisplayNameKey: name, ExternalID: name, Attributes: document,
+				DisplayName: name, DisplayNameKey: name, ExternalID: name, Attributes: benchGroupDocument,
 			}}
 		}))
 	}
@@ -338,12 +338,12 @@ func BenchmarkPutAccess(b *testing.B) {
 			settings.Mode = directory.AccessManual
 		}
 		before := l.fsm.View().Seq()
-		l.feed(l.benchEntries(1, 1, func(int) command.Payload {
+		l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload {
 			return &command.PutAccess{ExpectVersion: o.Rules().Settings().Version, Settings: settings}
 		}))
 		events, size := 0, 0
 		for row := range l.fsm.View().Events(directory.EventPosition{Seq: before, Ordinal: 1 << 31}) {
-			events, size = events+row.Events(), size+row.Size()
+			events, size = events+row.EventCount(), size+row.Size()
 		}
 		b.ReportMetric(float64(events), "events/op")
 		b.ReportMetric(float64(size)/float64(events), "B/event")

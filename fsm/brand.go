@@ -9,12 +9,12 @@ import (
 	"domicile/fsm/state"
 )
 
-func putBrand(tx *applying, o *state.Organization, p *command.PutBrand) (command.Result, *directory.Error) {
+func putBrand(tx *txn, o *state.Organization, p *command.PutBrand) (command.Result, *directory.Error) {
 	if refusal := asRefusal(p.Validate()); refusal != nil {
 		return command.Result{}, refusal
 	}
 	old := o.Brand()
-	if refusal := tx.overtaken(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := tx.checkUpsertVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
 	event := "brand.changed"
@@ -27,15 +27,15 @@ func putBrand(tx *applying, o *state.Organization, p *command.PutBrand) (command
 	default:
 		state.Brands.Put(o, &directory.Brand{BrandFields: p.BrandFields, Modified: tx.now, Version: tx.seq})
 	}
-	tx.tell(event, o.Record().Slug, "", between(tx, &old.BrandFields, &p.BrandFields, brandValues)...)
-	return tx.changed(tx.now), nil
+	tx.audit(event, o.Record().Slug, "", auditDiff(tx, &old.BrandFields, &p.BrandFields, brandValues)...)
+	return tx.changedResult(tx.now), nil
 }
 
 // brandValues tells of a logo how its hash begins: enough to find the file that it was.
-func brandValues(b *directory.BrandFields) []value {
+func brandValues(b *directory.BrandFields) []auditValue {
 	logo := ""
 	if b.Logo != "" {
 		logo = fmt.Sprintf("sha256:%.6x", sha256.Sum256([]byte(b.Logo)))
 	}
-	return []value{text("name", b.Name), text("color", b.Color), text("support_url", b.Support), text("logo", logo)}
+	return []auditValue{stringValue("name", b.Name), stringValue("color", b.Color), stringValue("support_url", b.Support), stringValue("logo", logo)}
 }

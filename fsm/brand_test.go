@@ -12,11 +12,11 @@ import (
 )
 
 // A brand is written over the version that was read, stays within its bounds, and is in archives but not in copies for tests.
-func TestBrand(t *testing.T) {
+func TestPutBrand_validatesAndIsArchived(t *testing.T) {
 	ledger := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.MaxLevel)
-	ledger.Must("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})
-	chosen := directory.BrandFields{Name: "Harbour", Color: "#7a1fa2", Support: "mailto:it@harbour.example", Logo: "\x89PNG"}
-	version := ledger.Must("acme", &command.PutBrand{BrandFields: chosen}).Version
+	ledger.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})
+	brand := directory.BrandFields{Name: "Harbour", Color: "#7a1fa2", Support: "mailto:it@harbour.example", Logo: "\x89PNG"}
+	version := ledger.MustApply("acme", &command.PutBrand{BrandFields: brand}).Version
 	for want, p := range map[directory.Kind]*command.PutBrand{
 		directory.KindStale:    {BrandFields: directory.BrandFields{Name: "Other"}},
 		directory.KindTooLarge: {ExpectVersion: version, BrandFields: directory.BrandFields{Logo: strings.Repeat("x", 256<<10+1)}},
@@ -25,12 +25,12 @@ func TestBrand(t *testing.T) {
 			t.Errorf("%v, want %v", result.Err(), want)
 		}
 	}
-	if again := ledger.Must("acme", &command.PutBrand{ExpectVersion: version, BrandFields: chosen}); again.Changed || again.Version != version {
-		t.Errorf("the same again: %+v", again)
+	if repeated := ledger.MustApply("acme", &command.PutBrand{ExpectVersion: version, BrandFields: brand}); repeated.Changed || repeated.Version != version {
+		t.Errorf("the same again: %+v", repeated)
 	}
 	view := ledger.FSM.View()
 	o, _ := view.Organization("acme")
-	for scope, want := range map[state.Scope]directory.BrandFields{state.WithRecords: chosen, 0: {}} {
+	for scope, want := range map[state.Scope]directory.BrandFields{state.WithRecords: brand, 0: {}} {
 		var archive bytes.Buffer
 		if err := view.Archive(&archive, o, scope); err != nil {
 			t.Fatal(err)

@@ -29,7 +29,7 @@ func TestChecksum_beginsAtLevelNineAndSurvivesSnapshots(t *testing.T) {
 	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	restored, err := state.Restore(&snapshot, home, command.MaxLevel)
+	restored, err := state.Restore(&snapshot, testIdentity, command.MaxLevel)
 	if err != nil || restored.Checksum() != l.fsm.View().Checksum() {
 		t.Errorf("the snapshot lost the checksum: %v", err)
 	}
@@ -37,7 +37,7 @@ func TestChecksum_beginsAtLevelNineAndSurvivesSnapshots(t *testing.T) {
 
 func TestMarker_changesNothingAndNeedsLevelNine(t *testing.T) {
 	marker := &raft.Log{Index: 100, Type: raft.LogCommand}
-	if applied := New(home, func(error) {}).Apply(marker).(Applied); applied.Err == nil {
+	if applied := New(testIdentity, func(error) {}).Apply(marker).(Applied); applied.Err == nil {
 		t.Error("a ledger of level 1 accepts an empty entry")
 	}
 	l := newLedger(t)

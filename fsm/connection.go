@@ -11,8 +11,8 @@ import (
 	"domicile/fsm/state"
 )
 
-func putConnection(tx *applying, o *state.Organization, p *command.PutConnection) (command.Result, *directory.Error) {
-	old, refusal := connectionBefore(tx, p.ID)
+func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (command.Result, *directory.Error) {
+	old, refusal := findOwnConnection(tx, p.ID)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -22,33 +22,33 @@ func putConnection(tx *applying, o *state.Organization, p *command.PutConnection
 	} else if p.ExpectVersion != 0 {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.ID)
 	}
-	if refusal := stale(p.ExpectVersion, version); refusal != nil {
+	if refusal := checkVersion(p.ExpectVersion, version); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next := &directory.Connection{
 		ID: p.ID, Issuer: p.Issuer, ClientID: p.ClientID, ClientSecret: p.ClientSecret, ConnectionSettings: p.ConnectionSettings,
 		Enabled: p.Enabled, SecretExpires: p.SecretExpires, PreviousSecret: p.PreviousSecret, Domains: p.Domains,
 	}
-	if refusal := registrationFree(tx, o, next); refusal != nil {
+	if refusal := checkConnectionUnique(tx, o, next); refusal != nil {
 		return command.Result{}, refusal
 	}
 	changed := connectionChanges(old, next)
-	tx.tellOwner(p.ID, changed...)
+	tx.notifyConnectionChange(p.ID, changed...)
 	writeConnection(tx, o, old, next)
-	tx.tell("connection.changed", string(p.ID), strings.Join(changed, ", "), between(tx, old, next, registrationValues)...)
-	return tx.changed(next.Created), nil
+	tx.audit("connection.changed", string(p.ID), strings.Join(changed, ", "), auditDiff(tx, old, next, registrationValues)...)
+	return tx.changedResult(next.Created), nil
 }
 
-// tellOwner lets an organization's owner know what was done to a connection without a request.
-func (tx *applying) tellOwner(id directory.ConnectionID, changes ...string) {
+// notifyConnectionChange lets an organization's owner know what was done to a connection without a request.
+func (tx *txn) notifyConnectionChange(id directory.ConnectionID, changes ...string) {
 	if len(changes) > 0 && tx.state.Level() >= command.SecondLevel {
-		tx.message(directory.Message{Kind: directory.MessageConnection, Subject: string(id), Detail: strings.Join(changes, ", ")})
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageConnection, Subject: string(id), Detail: strings.Join(changes, ", ")})
 	}
 }
 
-// connectionBefore finds the organization's connection of an id; nil where the id is free. It refuses another
+// findOwnConnection finds the organization's connection of an id; nil where the id is free. It refuses another
 // organization's.
-func connectionBefore(tx *applying, id directory.ConnectionID) (*directory.Connection, *directory.Error) {
+func findOwnConnection(tx *txn, id directory.ConnectionID) (*directory.Connection, *directory.Error) {
 	old, ok := tx.state.Connection(id)
 	if ok && old.Organization != tx.organizationID {
 		return nil, directory.Errorf(directory.KindConflict, "id", "connection %s exists", id)
@@ -56,9 +56,9 @@ func connectionBefore(tx *applying, id directory.ConnectionID) (*directory.Conne
 	return old, nil
 }
 
-// registrationFree checks that no other connection of the region has the issuer and client id, no other one of the organization the name, and
+// checkConnectionUnique checks that no other connection of the region has the issuer and client id, no other one of the organization the name, and
 // no other enabled one the domains.
-func registrationFree(tx *applying, o *state.Organization, next *directory.Connection) *directory.Error {
+func checkConnectionUnique(tx *txn, o *state.Organization, next *directory.Connection) *directory.Error {
 	if holder, taken := tx.state.ConnectionByClient(next.Issuer, next.ClientID); taken && holder.ID != next.ID {
 		return directory.Errorf(directory.KindConflict, "client_id",
 			"another connection of this region uses this client id at this issuer")
@@ -68,16 +68,16 @@ func registrationFree(tx *applying, o *state.Organization, next *directory.Conne
 			return directory.Errorf(directory.KindConflict, "name", "another connection of the organization has this name")
 		}
 	}
-	return domainsFree(tx, o, next)
+	return checkConnectionDomains(tx, o, next)
 }
 
-// domainsFree checks that each domain of a connection that is on leads to that one only.
-func domainsFree(tx *applying, o *state.Organization, next *directory.Connection) *directory.Error {
+// checkConnectionDomains checks that each domain of a connection that is on leads to that one only.
+func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Connection) *directory.Error {
 	if refusal := asRefusal(directory.ValidateDomains(next.Domains)); refusal != nil || !next.Enabled {
 		return refusal
 	}
 	for _, domain := range next.Domains {
-		other, taken := o.ConnectionNaming(domain)
+		other, taken := o.ConnectionListingDomain(domain)
 		switch {
 		case !taken || other.ID == next.ID:
 		case tx.state.Level() >= command.SixthLevel:
@@ -90,7 +90,7 @@ func domainsFree(tx *applying, o *state.Organization, next *directory.Connection
 }
 
 // writeConnection puts a connection in the place of old, nil for none, and ends what the change makes void.
-func writeConnection(tx *applying, o *state.Organization, old, next *directory.Connection) {
+func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connection) {
 	next.Organization, next.Created, next.Modified, next.Version = tx.organizationID, tx.now, tx.now, tx.seq
 	if old != nil {
 		next.Created = old.Created
@@ -101,29 +101,29 @@ func writeConnection(tx *applying, o *state.Organization, old, next *directory.C
 		if old.SameClient(next) {
 			next.Algorithm, next.AlgorithmOffered = old.Algorithm, old.AlgorithmOffered
 		}
-		retire(tx, o, old, next)
+		invalidateSessionsAndLinks(tx, o, old, next)
 	}
 	tx.state.PutConnection(o, next)
 }
 
-// retire ends what a change of a connection makes void: the sessions that came through it, when it is turned off or speaks
+// invalidateSessionsAndLinks ends what a change of a connection makes void: the sessions that came through it, when it is turned off or speaks
 // with another provider or as another client; in the latter case also its links, because subjects mean nothing elsewhere.
-func retire(tx *applying, o *state.Organization, old, next *directory.Connection) {
-	elsewhere := !old.SameClient(next)
-	if elsewhere {
-		o.DeleteLinksThrough(old.ID)
+func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *directory.Connection) {
+	clientChanged := !old.SameClient(next)
+	if clientChanged {
+		o.DeleteConnectionLinks(old.ID)
 	}
-	if elsewhere || !next.Enabled {
-		tx.state.DeleteSessionsThrough(o, old.ID)
+	if clientChanged || !next.Enabled {
+		tx.state.DeleteConnectionSessions(o, old.ID)
 	}
 }
 
 // connectionChanges names what differs, for the audit log.
 func connectionChanges(old, next *directory.Connection) []string {
 	if old == nil {
-		return append([]string{"created"}, changes{{"shared_callback_trusted", next.SharedUnnamed()}}.names()...)
+		return append([]string{"created"}, fieldChanges{{"shared_callback_trusted", next.SharesRedirectWithoutIssuer()}}.names()...)
 	}
-	return changes{
+	return fieldChanges{
 		{"name", old.Name != next.Name},
 		{"issuer", old.Issuer != next.Issuer},
 		{"client_id", old.ClientID != next.ClientID},
@@ -136,7 +136,7 @@ func connectionChanges(old, next *directory.Connection) []string {
 		{"max_age", old.MaxAge != next.MaxAge},
 		{"acr_values", !slices.Equal(old.ACRValues, next.ACRValues)},
 		{"shared_redirect", old.SharedRedirect != next.SharedRedirect},
-		{"shared_callback_trusted", next.SharedUnnamed() && !(old.SharedUnnamed() && old.Issuer == next.Issuer)},
+		{"shared_callback_trusted", next.SharesRedirectWithoutIssuer() && !(old.SharesRedirectWithoutIssuer() && old.Issuer == next.Issuer)},
 		{"just_in_time", old.JustInTime != next.JustInTime},
 		{"vouches_for_domains", old.Authoritative != next.Authoritative},
 		{"domains", !slices.Equal(old.Domains, next.Domains)},
@@ -145,25 +145,25 @@ func connectionChanges(old, next *directory.Connection) []string {
 	}.names()
 }
 
-// pin has a connection keep to the signing algorithm of a sign-in that ended well. It notes a change for the audit log; the
+// pinSignInAlgorithm has a connection keep to the signing algorithm of a sign-in that ended well. It notes a change for the audit log; the
 // owner is told of one that nobody here asked for.
-func pin(tx *applying, o *state.Organization, connection *directory.Connection, algorithm string) {
+func pinSignInAlgorithm(tx *txn, o *state.Organization, connection *directory.Connection, algorithm string) {
 	if algorithm == "" || algorithm == connection.Algorithm || tx.state.Level() < command.SecondLevel {
 		return
 	}
 	if connection.Algorithm != "" {
-		tx.tellOwner(connection.ID, directory.DetailAlgorithmMoved)
+		tx.notifyConnectionChange(connection.ID, directory.DetailAlgorithmMoved)
 	}
-	writeAlgorithm(tx, o, connection, directory.Cut(algorithm, directory.MaxAlgorithm))
+	writeAlgorithm(tx, o, connection, directory.Truncate(algorithm, directory.MaxAlgorithm))
 }
 
 // writeAlgorithm gives a connection another signing algorithm, and another version: a sign-in in progress is checked again.
-func writeAlgorithm(tx *applying, o *state.Organization, connection *directory.Connection, algorithm string) {
+func writeAlgorithm(tx *txn, o *state.Organization, connection *directory.Connection, algorithm string) {
 	detail := cmp.Or(algorithm, "none")
 	if connection.Algorithm != "" && connection.Algorithm != algorithm {
 		detail += ", before " + connection.Algorithm
 	}
-	tx.tell("connection.algorithm", string(connection.ID), detail)
+	tx.audit("connection.algorithm", string(connection.ID), detail)
 	next := *connection
 	next.Algorithm, next.AlgorithmOffered = strings.Clone(algorithm), ""
 	next.Modified, next.Version = tx.now, tx.seq
@@ -171,7 +171,7 @@ func writeAlgorithm(tx *applying, o *state.Organization, connection *directory.C
 }
 
 // offerAlgorithm leaves the connection's version as it is, because it changes nothing for those who sign in.
-func offerAlgorithm(tx *applying, o *state.Organization, p *command.OfferAlgorithm) (command.Result, *directory.Error) {
+func offerAlgorithm(tx *txn, o *state.Organization, p *command.OfferAlgorithm) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.Connection)
@@ -188,39 +188,39 @@ func offerAlgorithm(tx *applying, o *state.Organization, p *command.OfferAlgorit
 	next.AlgorithmOffered = p.Algorithm
 	tx.state.PutConnection(o, &next)
 	if connection.AlgorithmOffered == "" { // a provider that alternates would have a mail written each time
-		tx.tellOwner(connection.ID, directory.DetailAlgorithmOffered)
+		tx.notifyConnectionChange(connection.ID, directory.DetailAlgorithmOffered)
 	}
 	result.Changed = true
 	return result, nil
 }
 
-func pinAlgorithm(tx *applying, o *state.Organization, p *command.PinAlgorithm) (command.Result, *directory.Error) {
+func pinAlgorithm(tx *txn, o *state.Organization, p *command.PinAlgorithm) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.Connection)
 	}
 	if p.Algorithm != "" && p.Algorithm != connection.Algorithm && p.Algorithm != connection.AlgorithmOffered {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "algorithm",
-			"the provider has not offered %s", directory.Cut(p.Algorithm, directory.MaxAlgorithm))
+			"the provider has not offered %s", directory.Truncate(p.Algorithm, directory.MaxAlgorithm))
 	}
 	if p.Algorithm == connection.Algorithm && connection.AlgorithmOffered == "" {
 		return command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}, nil
 	}
 	if p.Algorithm != connection.Algorithm {
-		tx.tellOwner(connection.ID, "algorithm")
+		tx.notifyConnectionChange(connection.ID, "algorithm")
 	}
 	writeAlgorithm(tx, o, connection, p.Algorithm)
-	return tx.changed(connection.Created), nil
+	return tx.changedResult(connection.Created), nil
 }
 
-func deleteConnection(tx *applying, o *state.Organization, p *command.DeleteConnection) (command.Result, *directory.Error) {
+func deleteConnection(tx *txn, o *state.Organization, p *command.DeleteConnection) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.ID)
 	}
-	supersede(tx, o, p.ID)
-	tx.tellOwner(p.ID, "deleted")
+	disableActiveRequest(tx, o, p.ID)
+	tx.notifyConnectionChange(p.ID, "deleted")
 	tx.state.DeleteConnection(o, connection)
-	tx.tell("connection.deleted", string(p.ID), "", between(tx, connection, nil, registrationValues)...)
-	return tx.changed(connection.Created), nil
+	tx.audit("connection.deleted", string(p.ID), "", auditDiff(tx, connection, nil, registrationValues)...)
+	return tx.changedResult(connection.Created), nil
 }

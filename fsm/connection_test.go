@@ -11,9 +11,9 @@ import (
 )
 
 // A domain leads to one connection: activation puts the request's domains on it, and no second one that is on may name them.
-func TestConnection_domains(t *testing.T) {
-	l := newLedger(t).acme(0).raised()
-	l.activate(putConnectionRequestCommand("request", "first"))
+func TestConnection_domainsAreExclusive(t *testing.T) {
+	l := newLedger(t).withAcme(0).raiseToLevel2()
+	l.putActiveRequest(putConnectionRequestCommand("request", "first"))
 	first, _ := l.organization("acme").Connection("first")
 	if !slices.Equal(first.Domains, []string{"acme.example", "more.example"}) {
 		t.Fatalf("%+v", first)
@@ -21,33 +21,33 @@ func TestConnection_domains(t *testing.T) {
 	put := func(enabled bool, domains ...string) *command.PutConnection {
 		return &command.PutConnection{ID: "second", Issuer: "https://b.example", ClientID: "b", Enabled: enabled, Domains: domains}
 	}
-	l.refuse("acme", put(true, "other.example", "more.example"), directory.KindConflict)
-	l.refuse("acme", put(false, "acme.example", "acme.example"), directory.KindInvalid)
-	l.refuse("acme", put(false, "Acme.example"), directory.KindInvalid)
-	l.refuse("acme", put(false, make([]string, directory.MaxDomains+1)...), directory.KindTooLarge)
+	l.mustReject("acme", put(true, "other.example", "more.example"), directory.KindConflict)
+	l.mustReject("acme", put(false, "acme.example", "acme.example"), directory.KindInvalid)
+	l.mustReject("acme", put(false, "Acme.example"), directory.KindInvalid)
+	l.mustReject("acme", put(false, make([]string, directory.MaxDomains+1)...), directory.KindTooLarge)
 	l.do("acme", put(true, "other.example"))
 	l.do("acme", put(false, "more.example")) // while it is off
 
 	l.do("acme", putConnectionRequestCommand("another", "third", func(p *command.PutConnectionRequest) { p.Domains, p.BreakGlass = []string{"acme.example"}, nil }))
-	l.steps("another", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
+	l.stepRequest("another", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
 	activate := &command.StepConnectionRequest{ID: "another", To: directory.ConnectionRequestActive}
-	l.refuse("acme", activate, directory.KindConflict)
-	l.steps("request", directory.ConnectionRequestDisabled)
+	l.mustReject("acme", activate, directory.KindConflict)
+	l.stepRequest("request", directory.ConnectionRequestDisabled)
 	l.do("acme", activate)
-	l.refuse("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive}, directory.KindConflict) // on again
-	l.steps("another", directory.ConnectionRequestDisabled)
-	l.steps("request", directory.ConnectionRequestActive)
-	l.refuse("acme", put(true, "more.example"), directory.KindConflict)
+	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive}, directory.KindConflict) // on again
+	l.stepRequest("another", directory.ConnectionRequestDisabled)
+	l.stepRequest("request", directory.ConnectionRequestActive)
+	l.mustReject("acme", put(true, "more.example"), directory.KindConflict)
 
 	l.do("acme", put(false))
-	if row := l.audit()[0]; row != "connection.changed second domains" {
+	if row := l.auditLines()[0]; row != "connection.changed second domains" {
 		t.Errorf("audit %q", row)
 	}
-	l.sound()
+	l.checkAndRestore()
 }
 
-// pins returns what the connection keeps to, what was offered, and how its version moved since it was asked last.
-func (l *ledger) pins(seen *uint64) string {
+// algorithmState returns what the connection keeps to, what was offered, and how its version moved since it was asked last.
+func (l *ledger) algorithmState(seen *uint64) string {
 	l.Helper()
 	c, _ := l.organization("acme").Connection("connection")
 	moved := "same"
@@ -58,15 +58,15 @@ func (l *ledger) pins(seen *uint64) string {
 	return fmt.Sprintf("%q %q %s", c.Algorithm, c.AlgorithmOffered, moved)
 }
 
-func TestConnection_algorithm(t *testing.T) {
-	l := second(t, 2)
-	delivered(l)
+func TestConnection_pinsSigningAlgorithm(t *testing.T) {
+	l := newSessionLedger(t, 2)
+	ackAllMessages(l)
 	var version uint64
-	l.pins(&version)
+	l.algorithmState(&version)
 	n := 0
 	signIn := func(algorithm string) *command.OpenSession {
 		n++
-		p := l.signIn(0, n)
+		p := l.signInCommand(0, n)
 		p.Algorithm = algorithm
 		return p
 	}
@@ -80,14 +80,14 @@ func TestConnection_algorithm(t *testing.T) {
 		ID: "connection", Issuer: "https://idp.example", ClientID: "client", Enabled: true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPost},
 	}
-	elsewhere := *put
-	elsewhere.ClientID = "another"
+	otherClient := *put
+	otherClient.ClientID = "another"
 	for i, step := range []struct {
-		what    command.Payload
+		payload command.Payload
 		want    string
 		changed bool
 		audit   string // the newest row, where the step wrote one
-		mail    string
+		email   string
 	}{
 		{offer("ES256"), `"" "" same`, false, "", ""}, // it keeps to none
 		{pin(""), `"" "" same`, false, "", ""},
@@ -108,62 +108,62 @@ func TestConnection_algorithm(t *testing.T) {
 		{signIn("EdDSA"), `"EdDSA" "" moved`, true, "connection.algorithm connection EdDSA, before ES256", "algorithm_moved"},
 		{pin(""), `"" "" moved`, true, "connection.algorithm connection none, before EdDSA", "algorithm"},
 		{signIn("PS512"), `"PS512" "" moved`, true, "connection.algorithm connection PS512", ""},
-		{&elsewhere, `"" "" moved`, true, "connection.changed connection client_id", "client_id"},
+		{&otherClient, `"" "" moved`, true, "connection.changed connection client_id", "client_id"},
 	} {
-		delivered(l)
+		ackAllMessages(l)
 		rows := len(slices.Collect(l.organization("acme").Audit()))
-		if p, ok := step.what.(*command.OpenSession); ok {
+		if p, ok := step.payload.(*command.OpenSession); ok {
 			p.ConnectionVersion = version
 		}
-		r := l.do("acme", step.what)
-		if got := l.pins(&version); got != step.want || r.Changed != step.changed {
+		r := l.do("acme", step.payload)
+		if got := l.algorithmState(&version); got != step.want || r.Changed != step.changed {
 			t.Fatalf("step %d: %s, changed %v, want %s", i, got, r.Changed, step.want)
 		}
 		audit := ""
 		if len(slices.Collect(l.organization("acme").Audit())) > rows {
-			audit = l.audit()[0]
+			audit = l.auditLines()[0]
 		}
 		if audit != step.audit {
 			t.Errorf("step %d: audit %q, want %q", i, audit, step.audit)
 		}
-		mail := ""
-		if step.mail != "" {
-			mail = "acme  connection " + step.mail
+		wantEmail := ""
+		if step.email != "" {
+			wantEmail = "acme  connection " + step.email
 		}
-		if got := l.messages(directory.MessageConnection); got != mail {
-			t.Errorf("step %d: messages %q, want %q", i, got, mail)
+		if got := l.messages(directory.MessageConnection); got != wantEmail {
+			t.Errorf("step %d: messages %q, want %q", i, got, wantEmail)
 		}
-		l.sound()
+		l.checkAndRestore()
 	}
 	l.do("acme", signIn("RS256"))
-	l.refuse("acme", pin("ES256"), directory.KindConflict)
-	l.refuse("acme", offer(""), directory.KindInvalid)
-	l.refuse("acme", offer(strings.Repeat("x", directory.MaxAlgorithm+1)), directory.KindInvalid)
+	l.mustReject("acme", pin("ES256"), directory.KindConflict)
+	l.mustReject("acme", offer(""), directory.KindInvalid)
+	l.mustReject("acme", offer(strings.Repeat("x", directory.MaxAlgorithm+1)), directory.KindInvalid)
 	for _, p := range []command.Payload{
 		&command.OfferAlgorithm{Connection: "other", Algorithm: "ES256"}, &command.PinAlgorithm{Connection: "other"},
 	} {
-		l.refuse("acme", p, directory.KindNotFound)
+		l.mustReject("acme", p, directory.KindNotFound)
 	}
-	l.refuse("nowhere", pin(""), directory.KindNotFound)
+	l.mustReject("nowhere", pin(""), directory.KindNotFound)
 }
 
 // Of two first sign-ins one decides; the other was judged by another version.
-func TestConnection_algorithmOfTwo(t *testing.T) {
-	l := second(t, 2)
-	one, two := l.signIn(0, 0), l.signIn(1, 1)
+func TestConnection_firstSignInPinsAlgorithm(t *testing.T) {
+	l := newSessionLedger(t, 2)
+	one, two := l.signInCommand(0, 0), l.signInCommand(1, 1)
 	one.Algorithm, two.Algorithm = "RS256", "ES256"
 	l.do("acme", one)
-	l.refuse("acme", two, directory.KindForbidden)
-	two = l.signIn(1, 1)
+	l.mustReject("acme", two, directory.KindForbidden)
+	two = l.signInCommand(1, 1)
 	two.Algorithm = "RS256"
 	l.do("acme", two)
-	l.sound()
+	l.checkAndRestore()
 }
 
 // On a ledger of level 1 a connection keeps to no algorithm.
-func TestConnection_algorithmLevelOne(t *testing.T) {
-	l := newLedger(t).acme(1)
-	p := l.signIn(0, 0)
+func TestConnection_pinsNoAlgorithmAtLevelOne(t *testing.T) {
+	l := newLedger(t).withAcme(1)
+	p := l.signInCommand(0, 0)
 	p.Algorithm = "RS256"
 	l.do("acme", p)
 	if c, _ := l.organization("acme").Connection("connection"); c.Algorithm != "" {

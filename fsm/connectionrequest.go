@@ -11,46 +11,46 @@ import (
 	"domicile/fsm/state"
 )
 
-func putConnectionRequest(tx *applying, o *state.Organization, p *command.PutConnectionRequest) (command.Result, *directory.Error) {
-	if refusal := asRefusal(p.ConnectionRequestChoices.Fits()); refusal != nil {
+func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnectionRequest) (command.Result, *directory.Error) {
+	if refusal := asRefusal(p.ConnectionRequestChoices.ValidateForLedger()); refusal != nil {
 		return command.Result{}, refusal
 	}
-	judged := *o.Record()
+	org := *o.Record()
 	if tx.state.Level() < command.SixthLevel {
-		judged = directory.Organization{} // by the request's own domains alone
+		org = directory.Organization{} // by the request's own domains alone
 	}
-	if refusal := asRefusal(p.ConnectionRequestChoices.ValidateBreakGlass(&judged)); refusal != nil {
+	if refusal := asRefusal(p.ConnectionRequestChoices.ValidateBreakGlass(&org)); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next := &directory.ConnectionRequest{ID: p.ID, Organization: tx.organizationID, Created: tx.now}
-	if refusal := connectionRequestBefore(o, p, next); refusal != nil {
+	if refusal := prepareConnectionRequest(o, p, next); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := connectionFree(tx, o, p); refusal != nil {
+	if refusal := checkRequestConnection(tx, o, p); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next.Connection, next.ConnectionRequestChoices = p.Connection, p.ConnectionRequestChoices
 	next.State, next.Author, next.Modified, next.Version = directory.ConnectionRequestDraft, tx.actor, tx.now, tx.seq
-	old, had := o.ConnectionRequest(p.ID)
-	if had && old.State != directory.ConnectionRequestDraft {
-		tx.message(directory.Message{Kind: directory.MessageConnectionRequest, Subject: string(p.ID), Detail: next.State.String()})
+	old, exists := o.ConnectionRequest(p.ID)
+	if exists && old.State != directory.ConnectionRequestDraft {
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageConnectionRequest, Subject: string(p.ID), Detail: next.State.String()})
 	}
 	state.ConnectionRequests.Put(o, next)
-	tx.tell("request.changed", string(p.ID), "", between(tx, old, next, requestValues)...)
-	return tx.changed(next.Created), nil
+	tx.audit("request.changed", string(p.ID), "", auditDiff(tx, old, next, requestValues)...)
+	return tx.changedResult(next.Created), nil
 }
 
-// connectionFree checks that a request may be for its connection: one of the organization's or a new one, for which no
+// checkRequestConnection checks that a request may be for its connection: one of the organization's or a new one, for which no
 // other request is under way.
-func connectionFree(tx *applying, o *state.Organization, p *command.PutConnectionRequest) *directory.Error {
+func checkRequestConnection(tx *txn, o *state.Organization, p *command.PutConnectionRequest) *directory.Error {
 	if p.Connection == "" {
 		return directory.Errorf(directory.KindInvalid, "connection", "a connection request is for a connection")
 	}
-	if _, refusal := connectionBefore(tx, p.Connection); refusal != nil {
+	if _, refusal := findOwnConnection(tx, p.Connection); refusal != nil {
 		return refusal
 	}
 	for other := range o.ConnectionRequests() {
-		if other.ID != p.ID && other.Connection == p.Connection && other.State.Editable() {
+		if other.ID != p.ID && other.Connection == p.Connection && other.State.IsEditable() {
 			return directory.Errorf(directory.KindConflict, "connection",
 				"request %s for this connection is under way; change that one", other.ID)
 		}
@@ -58,24 +58,24 @@ func connectionFree(tx *applying, o *state.Organization, p *command.PutConnectio
 	return nil
 }
 
-// connectionRequestBefore checks that a request may be made or changed, and gives next what a changed one keeps.
-func connectionRequestBefore(o *state.Organization, p *command.PutConnectionRequest, next *directory.ConnectionRequest) *directory.Error {
-	old, had := o.ConnectionRequest(p.ID)
+// prepareConnectionRequest checks that a request may be made or changed, and gives next what a changed one keeps.
+func prepareConnectionRequest(o *state.Organization, p *command.PutConnectionRequest, next *directory.ConnectionRequest) *directory.Error {
+	old, exists := o.ConnectionRequest(p.ID)
 	switch {
-	case !had && p.ExpectVersion != 0:
+	case !exists && p.ExpectVersion != 0:
 		return directory.Errorf(directory.KindNotFound, "", "there is no connection request %q", p.ID)
-	case !had && p.ID == "":
+	case !exists && p.ID == "":
 		return directory.Errorf(directory.KindInvalid, "id", "a connection request needs an id")
-	case !had && state.ConnectionRequests.Count(o) >= directory.MaxConnectionRequests:
+	case !exists && state.ConnectionRequests.Count(o) >= directory.MaxConnectionRequests:
 		return directory.Errorf(directory.KindTooLarge, "",
 			"an organization has at most %d connection requests; delete one first", directory.MaxConnectionRequests)
-	case !had:
+	case !exists:
 		return nil
 	case p.ExpectVersion == 0:
 		return directory.Errorf(directory.KindConflict, "id", "request %s exists", p.ID)
 	case p.ExpectVersion != old.Version:
-		return stale(p.ExpectVersion, old.Version)
-	case !old.State.Editable():
+		return checkVersion(p.ExpectVersion, old.Version)
+	case !old.State.IsEditable():
 		return directory.Errorf(directory.KindConflict, "state", "the request is %s and cannot be changed; make a new one", old.State)
 	}
 	// Texts of its own: the old record's share memory with what goes.
@@ -84,15 +84,15 @@ func connectionRequestBefore(o *state.Organization, p *command.PutConnectionRequ
 	return nil
 }
 
-func stepConnectionRequest(tx *applying, o *state.Organization, p *command.StepConnectionRequest) (command.Result, *directory.Error) {
+func stepConnectionRequest(tx *txn, o *state.Organization, p *command.StepConnectionRequest) (command.Result, *directory.Error) {
 	old, ok := o.ConnectionRequest(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection request %q", p.ID)
 	}
-	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if !old.State.May(p.To) {
+	if !old.State.CanTransitionTo(p.To) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "state", "the request is %s and cannot become %s", old.State, p.To)
 	}
 	if len(p.Note) > directory.MaxNote {
@@ -105,52 +105,52 @@ func stepConnectionRequest(tx *applying, o *state.Organization, p *command.StepC
 	}
 	switch p.To {
 	case directory.ConnectionRequestActive:
-		put := activate
-		if old.State == directory.ConnectionRequestDisabled && !superseded(o, old) {
-			put = enable
+		put := activateRequest
+		if old.State == directory.ConnectionRequestDisabled && !isSuperseded(o, old) {
+			put = enableConnection
 		}
 		if refusal := put(tx, o, &next); refusal != nil {
 			return command.Result{}, refusal
 		}
 		if org := o.Record(); next.DirectorySync && old.State == directory.ConnectionRequestApproved && org.SCIM < directory.SCIMApproved {
-			tx.provision(org, directory.SCIMApproved, "")
-			tx.tellProvisioning(directory.SCIMApproved)
+			tx.setProvisioningState(org, directory.SCIMApproved, "")
+			tx.notifyProvisioningState(directory.SCIMApproved)
 		}
 	case directory.ConnectionRequestDisabled:
-		disable(tx, o, next.Connection)
+		disableConnection(tx, o, next.Connection)
 	}
 	state.ConnectionRequests.Put(o, &next)
-	tx.message(directory.Message{
+	tx.enqueueMessage(directory.Message{
 		Kind: directory.MessageConnectionRequest, Subject: string(p.ID), Detail: p.To.String(),
 	})
-	tx.tell("request."+p.To.String(), string(p.ID), p.Note)
-	return tx.changed(old.Created), nil
+	tx.audit("request."+p.To.String(), string(p.ID), p.Note)
+	return tx.changedResult(old.Created), nil
 }
 
-// activate puts a request in force. The connection's secret is the connection's own from then on, so that the request can be
+// activateRequest puts a request in force. The connection's secret is the connection's own from then on, so that the request can be
 // activated again later without bringing back an older one.
-func activate(tx *applying, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
-	old, refusal := connectionBefore(tx, request.Connection)
+func activateRequest(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
+	old, refusal := findOwnConnection(tx, request.Connection)
 	if refusal != nil {
 		return refusal
 	}
 	choices := request.ConnectionRequestChoices
 	if tx.state.Level() >= command.SixthLevel {
-		choices = choices.Over(directory.ChoicesInForce(old, o.Record()))
+		choices = choices.MergeWith(directory.CurrentChoices(old, o.Record()))
 	}
-	next := choices.Registration()
+	next := choices.ToConnection()
 	next.ID, next.Enabled = request.Connection, true
-	if refusal := registrationFree(tx, o, next); refusal != nil {
+	if refusal := checkConnectionUnique(tx, o, next); refusal != nil {
 		return refusal
 	}
-	if old != nil && old.SameProof(next) {
-		rotate(old, next)
+	if old != nil && old.SameCredentialType(next) {
+		carryOverSecret(old, next)
 	}
 	if next.AuthMethod.NeedsSecret() && len(next.ClientSecret) == 0 {
 		return directory.Errorf(directory.KindInvalid, "client_secret", "a connection with %s needs a client secret", next.AuthMethod)
 	}
 	writeConnection(tx, o, old, next)
-	supersede(tx, o, request.Connection)
+	disableActiveRequest(tx, o, request.Connection)
 	org := *o.Record()
 	org.BreakGlass, org.Phone = choices.BreakGlass, choices.Phone
 	if old := o.Record(); !sameOrganization(old, &org) {
@@ -161,9 +161,9 @@ func activate(tx *applying, o *state.Organization, request *directory.Connection
 	return nil
 }
 
-// rotate gives next what it keeps of a connection that lets itself in by the same means: where it brings no secret, the secret
+// carryOverSecret gives next what it keeps of a connection that lets itself in by the same means: where it brings no secret, the secret
 // and its end, or the end of a certificate; and otherwise the secret before, for as long as the provider takes either.
-func rotate(old, next *directory.Connection) {
+func carryOverSecret(old, next *directory.Connection) {
 	switch {
 	case len(next.ClientSecret) == 0:
 		next.ClientSecret, next.PreviousSecret = old.ClientSecret, old.PreviousSecret
@@ -175,8 +175,8 @@ func rotate(old, next *directory.Connection) {
 	}
 }
 
-// superseded reports whether something else is in force for a request's connection, or nothing is left to be turned on.
-func superseded(o *state.Organization, request *directory.ConnectionRequest) bool {
+// isSuperseded reports whether something else is in force for a request's connection, or nothing is left to be turned on.
+func isSuperseded(o *state.Organization, request *directory.ConnectionRequest) bool {
 	for other := range o.ConnectionRequests() {
 		if other.Connection == request.Connection && other.State == directory.ConnectionRequestActive {
 			return true
@@ -186,20 +186,20 @@ func superseded(o *state.Organization, request *directory.ConnectionRequest) boo
 	return !ok
 }
 
-// enable turns a request's connection on again, as it is by now.
-func enable(tx *applying, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
+// enableConnection turns a request's connection on again, as it is by now.
+func enableConnection(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
 	old, _ := o.Connection(request.Connection)
 	next := *old
 	next.Enabled = true
-	if refusal := domainsFree(tx, o, &next); refusal != nil {
+	if refusal := checkConnectionDomains(tx, o, &next); refusal != nil {
 		return refusal
 	}
 	writeConnection(tx, o, old, &next)
 	return nil
 }
 
-// disable turns a connection off, if it is there and on.
-func disable(tx *applying, o *state.Organization, id directory.ConnectionID) {
+// disableConnection turns a connection off, if it is there and on.
+func disableConnection(tx *txn, o *state.Organization, id directory.ConnectionID) {
 	old, ok := o.Connection(id)
 	if !ok || !old.Enabled {
 		return
@@ -209,8 +209,8 @@ func disable(tx *applying, o *state.Organization, id directory.ConnectionID) {
 	writeConnection(tx, o, old, &next)
 }
 
-// supersede notes that what was in force for a connection is so no more.
-func supersede(tx *applying, o *state.Organization, id directory.ConnectionID) {
+// disableActiveRequest notes that what was in force for a connection is so no more.
+func disableActiveRequest(tx *txn, o *state.Organization, id directory.ConnectionID) {
 	for _, old := range slices.Collect(o.ConnectionRequests()) {
 		if old.Connection == id && old.State == directory.ConnectionRequestActive {
 			next := *old
@@ -220,7 +220,7 @@ func supersede(tx *applying, o *state.Organization, id directory.ConnectionID) {
 	}
 }
 
-func deleteConnectionRequest(tx *applying, o *state.Organization, p *command.DeleteConnectionRequest) (command.Result, *directory.Error) {
+func deleteConnectionRequest(tx *txn, o *state.Organization, p *command.DeleteConnectionRequest) (command.Result, *directory.Error) {
 	request, ok := o.ConnectionRequest(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection request %q", p.ID)
@@ -229,8 +229,8 @@ func deleteConnectionRequest(tx *applying, o *state.Organization, p *command.Del
 		return command.Result{}, directory.Errorf(directory.KindConflict, "state", "the request is in force; disable it first")
 	}
 	state.ConnectionRequests.Delete(o, request)
-	tx.tell("request.deleted", string(p.ID), "", between(tx, request, nil, requestValues)...)
-	return tx.changed(request.Created), nil
+	tx.audit("request.deleted", string(p.ID), "", auditDiff(tx, request, nil, requestValues)...)
+	return tx.changedResult(request.Created), nil
 }
 
 // asRefusal returns the refusal that a rule of package directory returned as an error; nil for none.

@@ -10,34 +10,34 @@ import (
 	"domicile/internal/seal"
 )
 
-// raised takes the ledger to level 2.
-func (l *ledger) raised() *ledger {
+// raiseToLevel2 takes the ledger to level 2.
+func (l *ledger) raiseToLevel2() *ledger {
 	l.do("", &command.RaiseLevel{Level: 2})
 	return l
 }
 
-func (l *ledger) record() *directory.Organization { return l.organization("acme").Record() }
+func (l *ledger) acmeRecord() *directory.Organization { return l.organization("acme").Record() }
 
-// waiting returns what waits for delivery, as "kind subject detail".
-func (l *ledger) waiting() (list []string) {
+// outboxLines returns what waits for delivery, as "kind subject detail".
+func (l *ledger) outboxLines() (list []string) {
 	for message := range l.fsm.View().Messages() {
 		list = append(list, fmt.Sprint(message.Kind, " ", message.Subject, " ", message.Detail))
 	}
 	return list
 }
 
-// audit returns the audit log, newest first, as "event subject detail".
-func (l *ledger) audit() (list []string) {
+// auditLines returns the audit log, newest first, as "event subject detail".
+func (l *ledger) auditLines() (list []string) {
 	for row := range l.organization("acme").Audit() {
 		list = append(list, strings.TrimSpace(row.Event+" "+row.Subject+" "+row.Detail))
 	}
 	return list
 }
 
-func wantList(t *testing.T, what string, got []string, want ...string) {
+func wantList(t *testing.T, label string, got []string, want ...string) {
 	t.Helper()
 	if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
-		t.Errorf("%s: %q, want %q", what, got, want)
+		t.Errorf("%s: %q, want %q", label, got, want)
 	}
 }
 
@@ -45,7 +45,7 @@ func wantList(t *testing.T, what string, got []string, want ...string) {
 func putConnectionRequestCommand(id, connection string, change ...func(*command.PutConnectionRequest)) *command.PutConnectionRequest {
 	p := &command.PutConnectionRequest{
 		ID: directory.ConnectionRequestID(id), Connection: directory.ConnectionID(connection), ConnectionRequestChoices: directory.ConnectionRequestChoices{
-			Issuer: "https://new.example", ClientID: connection, ClientSecret: seal.Sealed("secret of " + id), SecretExpires: dawn + 1000,
+			Issuer: "https://new.example", ClientID: connection, ClientSecret: seal.Sealed("secret of " + id), SecretExpires: testEpoch + 1000,
 			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPost, Prompt: "login"},
 			Domains:            []string{"acme.example", "more.example"}, BreakGlass: []string{"glass@mail.more.example"},
 			Phone: directory.PhonePolicy{MayChange: true},
@@ -57,23 +57,23 @@ func putConnectionRequestCommand(id, connection string, change ...func(*command.
 	return p
 }
 
-// steps takes a request through states.
-func (l *ledger) steps(id string, states ...directory.ConnectionRequestState) {
+// stepRequest takes a request through states.
+func (l *ledger) stepRequest(id string, states ...directory.ConnectionRequestState) {
 	l.Helper()
 	for _, state := range states {
 		l.do("acme", &command.StepConnectionRequest{ID: directory.ConnectionRequestID(id), To: state, Note: "note"})
 	}
 }
 
-// activate takes a new request into force.
-func (l *ledger) activate(p *command.PutConnectionRequest) {
+// putActiveRequest takes a new request into force.
+func (l *ledger) putActiveRequest(p *command.PutConnectionRequest) {
 	l.Helper()
 	l.do("acme", p)
-	l.steps(string(p.ID), directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved, directory.ConnectionRequestActive)
+	l.stepRequest(string(p.ID), directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved, directory.ConnectionRequestActive)
 }
 
-func TestPutConnectionRequest_rules(t *testing.T) {
-	l := newLedger(t).acme(0).raised()
+func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
+	l := newLedger(t).withAcme(0).raiseToLevel2()
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	for name, c := range map[string]struct {
 		change func(*command.PutConnectionRequest)
@@ -90,20 +90,20 @@ func TestPutConnectionRequest_rules(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
-			l.refuse("acme", putConnectionRequestCommand("request", "new", c.change), c.want)
+			l.mustReject("acme", putConnectionRequestCommand("request", "new", c.change), c.want)
 		})
 	}
 	l.TB = t
-	l.refuse("other", putConnectionRequestCommand("request", "connection"), directory.KindConflict)
+	l.mustReject("other", putConnectionRequestCommand("request", "connection"), directory.KindConflict)
 	l.do("other", putConnectionRequestCommand("request", "new")) // ids and free connections are each organization's own
 	first := l.do("acme", putConnectionRequestCommand("request", "new"))
-	l.refuse("acme", putConnectionRequestCommand("request", "new"), directory.KindConflict)
-	l.refuse("acme", putConnectionRequestCommand("another", "new"), directory.KindConflict)
+	l.mustReject("acme", putConnectionRequestCommand("request", "new"), directory.KindConflict)
+	l.mustReject("acme", putConnectionRequestCommand("another", "new"), directory.KindConflict)
 	expecting := func(version uint64) *command.PutConnectionRequest {
 		return putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) { p.ExpectVersion, p.ClientID = version, "changed" })
 	}
-	l.refuse("acme", expecting(first.Version+1), directory.KindStale)
-	l.steps("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestReturned)
+	l.mustReject("acme", expecting(first.Version+1), directory.KindStale)
+	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestReturned)
 	q, _ := l.organization("acme").ConnectionRequest("request")
 	if q.Note != "note" || q.Reviewer != "operator" || q.Author != "operator" {
 		t.Errorf("a returned request: %+v", q)
@@ -115,17 +115,17 @@ func TestPutConnectionRequest_rules(t *testing.T) {
 	for i := range directory.MaxConnectionRequests - 1 {
 		l.do("acme", putConnectionRequestCommand(fmt.Sprint(i), fmt.Sprint("connection", i)))
 	}
-	l.refuse("acme", putConnectionRequestCommand("last", "last"), directory.KindTooLarge)
+	l.mustReject("acme", putConnectionRequestCommand("last", "last"), directory.KindTooLarge)
 	l.do("acme", &command.DeleteConnectionRequest{ID: "0"})
-	l.refuse("acme", &command.DeleteConnectionRequest{ID: "0"}, directory.KindNotFound)
+	l.mustReject("acme", &command.DeleteConnectionRequest{ID: "0"}, directory.KindNotFound)
 }
 
 func TestStepConnectionRequest_activates(t *testing.T) {
-	l := newLedger(t).acme(0).raised()
-	l.activate(putConnectionRequestCommand("request", "new"))
+	l := newLedger(t).withAcme(0).raiseToLevel2()
+	l.putActiveRequest(putConnectionRequestCommand("request", "new"))
 	o := l.organization("acme")
 	c, _ := o.Connection("new")
-	if !c.Enabled || c.Issuer != "https://new.example" || c.Prompt != "login" || string(c.ClientSecret) != "secret of request" || c.SecretExpires != dawn+1000 {
+	if !c.Enabled || c.Issuer != "https://new.example" || c.Prompt != "login" || string(c.ClientSecret) != "secret of request" || c.SecretExpires != testEpoch+1000 {
 		t.Errorf("connection %+v", c)
 	}
 	q, _ := o.ConnectionRequest("request")
@@ -135,42 +135,42 @@ func TestStepConnectionRequest_activates(t *testing.T) {
 	if org := o.Record(); org.AccountKind("glass@mail.more.example") != directory.AccountBreakGlass || !org.Phone.MayChange || org.Version != q.Version {
 		t.Errorf("organization %+v", org)
 	}
-	wantList(t, "messages", l.waiting(), "1 request submitted", "1 request approved", "8 glass@mail.more.example ", "4  ", "1 request active")
-	wantList(t, "audit", l.audit(), "request.active request note", "request.approved request note", "request.submitted request note", "request.changed request")
+	wantList(t, "messages", l.outboxLines(), "1 request submitted", "1 request approved", "8 glass@mail.more.example ", "4  ", "1 request active")
+	wantList(t, "audit", l.auditLines(), "request.active request note", "request.approved request note", "request.submitted request note", "request.changed request")
 
-	l.refuse("acme", &command.DeleteConnectionRequest{ID: "request"}, directory.KindConflict)
-	l.refuse("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) { p.ExpectVersion = q.Version }), directory.KindConflict)
-	l.steps("request", directory.ConnectionRequestDisabled)
+	l.mustReject("acme", &command.DeleteConnectionRequest{ID: "request"}, directory.KindConflict)
+	l.mustReject("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) { p.ExpectVersion = q.Version }), directory.KindConflict)
+	l.stepRequest("request", directory.ConnectionRequestDisabled)
 	if c, _ := l.organization("acme").Connection("new"); c.Enabled {
 		t.Error("a disabled request's connection is enabled")
 	}
-	l.steps("request", directory.ConnectionRequestActive) // with the connection's own secret
-	if c, _ := l.organization("acme").Connection("new"); !c.Enabled || string(c.ClientSecret) != "secret of request" || c.SecretExpires != dawn+1000 {
+	l.stepRequest("request", directory.ConnectionRequestActive) // with the connection's own secret
+	if c, _ := l.organization("acme").Connection("new"); !c.Enabled || string(c.ClientSecret) != "secret of request" || c.SecretExpires != testEpoch+1000 {
 		t.Errorf("connection %+v", c)
 	}
 }
 
-func TestStepConnectionRequest_refuses(t *testing.T) {
-	l := newLedger(t).acme(0).raised()
-	l.refuse("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestSubmitted}, directory.KindNotFound)
+func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
+	l := newLedger(t).withAcme(0).raiseToLevel2()
+	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestSubmitted}, directory.KindNotFound)
 	first := l.do("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) { p.ClientSecret = nil }))
 	step := func(version uint64, to directory.ConnectionRequestState, note string) *command.StepConnectionRequest {
 		return &command.StepConnectionRequest{ID: "request", ExpectVersion: version, To: to, Note: note}
 	}
-	l.refuse("acme", step(first.Version+1, directory.ConnectionRequestSubmitted, ""), directory.KindStale)
-	l.refuse("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict)
-	l.refuse("acme", step(0, 77, ""), directory.KindConflict)
-	l.refuse("acme", step(0, directory.ConnectionRequestSubmitted, strings.Repeat("n", directory.MaxNote+1)), directory.KindTooLarge)
-	l.steps("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
-	l.refuse("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindInvalid) // no secret
+	l.mustReject("acme", step(first.Version+1, directory.ConnectionRequestSubmitted, ""), directory.KindStale)
+	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict)
+	l.mustReject("acme", step(0, 77, ""), directory.KindConflict)
+	l.mustReject("acme", step(0, directory.ConnectionRequestSubmitted, strings.Repeat("n", directory.MaxNote+1)), directory.KindTooLarge)
+	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
+	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindInvalid) // no secret
 	l.do("acme", &command.PutConnection{ID: "rival", Issuer: "https://new.example", ClientID: "new"})
-	l.refuse("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict) // taken by another connection
+	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict) // taken by another connection
 	l.do("acme", &command.DeleteConnection{ID: "rival"})
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	l.do("other", &command.PutConnection{ID: "new", Issuer: "https://other.example", ClientID: "new"})
-	l.refuse("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict) // the connection is another's by now
+	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict) // the connection is another's by now
 	l.do("other", &command.DeleteOrganization{})
-	if q, _ := l.organization("acme").ConnectionRequest("request"); q.State != directory.ConnectionRequestApproved || l.record().Phone.MayChange {
+	if q, _ := l.organization("acme").ConnectionRequest("request"); q.State != directory.ConnectionRequestApproved || l.acmeRecord().Phone.MayChange {
 		t.Error("a refusal wrote")
 	}
 	// A secret where none is needed.
@@ -178,16 +178,16 @@ func TestStepConnectionRequest_refuses(t *testing.T) {
 	l.do("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
 		p.ExpectVersion, p.ClientSecret, p.AuthMethod = version, nil, directory.AuthPrivateKey
 	}))
-	l.steps("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved, directory.ConnectionRequestActive)
+	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved, directory.ConnectionRequestActive)
 }
 
 // A newer request for a connection takes the place of the one in force, rotates the secret, and ends what it makes void.
 func TestStepConnectionRequest_supersedes(t *testing.T) {
-	l := newLedger(t).acme(1).raised()
+	l := newLedger(t).withAcme(1).raiseToLevel2()
 	same := func(p *command.PutConnectionRequest) { p.Issuer, p.ClientID = "https://idp.example", "client" }
-	l.activate(putConnectionRequestCommand("first", "connection", same))
-	l.do("acme", l.signIn(0, 0))
-	l.activate(putConnectionRequestCommand("second", "connection", same))
+	l.putActiveRequest(putConnectionRequestCommand("first", "connection", same))
+	l.do("acme", l.signInCommand(0, 0))
+	l.putActiveRequest(putConnectionRequestCommand("second", "connection", same))
 	o := l.organization("acme")
 	c, _ := o.Connection("connection")
 	if string(c.ClientSecret) != "secret of second" || string(c.PreviousSecret) != "secret of first" {
@@ -196,24 +196,24 @@ func TestStepConnectionRequest_supersedes(t *testing.T) {
 	if q, _ := o.ConnectionRequest("first"); q.State != directory.ConnectionRequestDisabled {
 		t.Errorf("the first request is %s", q.State)
 	}
-	if l.fsm.View().Sessions() != 1 {
+	if l.fsm.View().SessionCount() != 1 {
 		t.Error("a rotation ended a session")
 	}
-	l.activate(putConnectionRequestCommand("third", "connection", same, func(p *command.PutConnectionRequest) { p.ClientSecret, p.SecretExpires = nil, 0 }))
-	if c, _ := l.organization("acme").Connection("connection"); string(c.ClientSecret) != "secret of second" || string(c.PreviousSecret) != "secret of first" || c.SecretExpires != dawn+1000 {
+	l.putActiveRequest(putConnectionRequestCommand("third", "connection", same, func(p *command.PutConnectionRequest) { p.ClientSecret, p.SecretExpires = nil, 0 }))
+	if c, _ := l.organization("acme").Connection("connection"); string(c.ClientSecret) != "secret of second" || string(c.PreviousSecret) != "secret of first" || c.SecretExpires != testEpoch+1000 {
 		t.Errorf("without a new secret: %+v", c)
 	}
-	l.activate(putConnectionRequestCommand("fourth", "connection"))
+	l.putActiveRequest(putConnectionRequestCommand("fourth", "connection"))
 	o = l.organization("acme")
-	if c, _ := o.Connection("connection"); string(c.PreviousSecret) != "" || l.fsm.View().Sessions() != 0 {
-		t.Errorf("another provider's connection is %+v, with %d sessions", c, l.fsm.View().Sessions())
+	if c, _ := o.Connection("connection"); string(c.PreviousSecret) != "" || l.fsm.View().SessionCount() != 0 {
+		t.Errorf("another provider's connection is %+v, with %d sessions", c, l.fsm.View().SessionCount())
 	}
 	if _, linked := o.Link("connection", "https://idp.example", string(userID(0))); linked {
 		t.Error("a subject of another provider is still tied")
 	}
 	off, _ := l.organization("acme").Connection("connection")
 	l.do("acme", &command.PutConnection{ID: off.ID, Issuer: off.Issuer, ClientID: off.ClientID, ClientSecret: off.ClientSecret})
-	l.steps("fourth", directory.ConnectionRequestDisabled, directory.ConnectionRequestActive) // a connection that was turned off by hand is turned on by the request
+	l.stepRequest("fourth", directory.ConnectionRequestDisabled, directory.ConnectionRequestActive) // a connection that was turned off by hand is turned on by the request
 	if c, _ := l.organization("acme").Connection("connection"); !c.Enabled {
 		t.Error("a request that is in force again left its connection off")
 	}
@@ -241,7 +241,7 @@ func TestStepConnectionRequest_changesMethod(t *testing.T) {
 		"with the certificate":           {directory.AuthPrivateKey, directory.AuthPrivateKey, "", "  1000"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLedger(t).acme(0).raised()
+			l := newLedger(t).withAcme(0).raiseToLevel2()
 			put := &command.PutConnection{
 				ID: "connection", Issuer: "https://idp.example", ClientID: "client", Enabled: true, SecretExpires: 1000,
 				ConnectionSettings: directory.ConnectionSettings{AuthMethod: c.from},
@@ -250,7 +250,7 @@ func TestStepConnectionRequest_changesMethod(t *testing.T) {
 				put.ClientSecret, put.PreviousSecret = seal.Sealed("old"), seal.Sealed("older")
 			}
 			l.do("acme", put)
-			l.activate(putConnectionRequestCommand("request", "connection", func(p *command.PutConnectionRequest) {
+			l.putActiveRequest(putConnectionRequestCommand("request", "connection", func(p *command.PutConnectionRequest) {
 				p.Issuer, p.ClientID, p.ClientSecret, p.SecretExpires = put.Issuer, put.ClientID, seal.Sealed(c.secret), 0
 				p.AuthMethod = c.to
 			}))
@@ -260,7 +260,7 @@ func TestStepConnectionRequest_changesMethod(t *testing.T) {
 			}
 		})
 	}
-	l := newLedger(t).acme(0).raised()
+	l := newLedger(t).withAcme(0).raiseToLevel2()
 	l.do("acme", &command.PutConnection{
 		ID: "connection", Issuer: "https://idp.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
@@ -268,12 +268,12 @@ func TestStepConnectionRequest_changesMethod(t *testing.T) {
 	l.do("acme", putConnectionRequestCommand("request", "connection", func(p *command.PutConnectionRequest) {
 		p.Issuer, p.ClientID, p.ClientSecret = "https://idp.example", "client", nil
 	}))
-	l.steps("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
-	l.refuse("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive}, directory.KindInvalid) // no secret
+	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
+	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive}, directory.KindInvalid) // no secret
 }
 
-func TestPutConnection_reminders(t *testing.T) {
-	l := newLedger(t).acme(0).raised()
+func TestPutConnection_resetsRemindersForNewExpiry(t *testing.T) {
+	l := newLedger(t).withAcme(0).raiseToLevel2()
 	put := func(expires directory.Time, scopes ...string) *directory.Connection {
 		l.do("acme", &command.PutConnection{
 			ID: "connection", Issuer: "https://idp.example", ClientID: "client", Enabled: true, SecretExpires: expires,
@@ -282,21 +282,21 @@ func TestPutConnection_reminders(t *testing.T) {
 		c, _ := l.organization("acme").Connection("connection")
 		return c
 	}
-	put(dawn + 1)
+	put(testEpoch + 1)
 	l.do("acme", &command.RemindSecret{Connection: "connection", Stage: 3})
-	if c := put(dawn+1, "groups"); c.Reminded != 3 {
+	if c := put(testEpoch+1, "groups"); c.Reminded != 3 {
 		t.Errorf("%d reminders are noted after a change, want 3", c.Reminded)
 	}
-	if c := put(dawn + 2); c.Reminded != 0 {
+	if c := put(testEpoch + 2); c.Reminded != 0 {
 		t.Errorf("%d reminders are noted for another end", c.Reminded)
 	}
-	wantList(t, "audit", l.audit(),
+	wantList(t, "audit", l.auditLines(),
 		"connection.changed connection secret_expires, scopes", "connection.changed connection scopes", "connection.changed connection secret_expires")
 }
 
 // An address that is no longer a break-glass address, or the root user's, is signed out at once.
-func TestOrganizations_breakGlass(t *testing.T) {
-	l := newLedger(t).acme(0).raised()
+func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
+	l := newLedger(t).withAcme(0).raiseToLevel2()
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, RootEmail: "root@acme.example",
 		BreakGlass: []string{"a@acme.example", "b@sub.acme.example"},
@@ -304,11 +304,11 @@ func TestOrganizations_breakGlass(t *testing.T) {
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	for i, address := range []string{"root@acme.example", "a@acme.example", "b@sub.acme.example"} {
 		l.do("acme", &command.OpenLocalSession{
-			ID: directory.SessionID(fmt.Sprint(i)), Hash: number(i), Email: address, User: "root", Challenge: number(i),
+			ID: directory.SessionID(fmt.Sprint(i)), Hash: testHash(i), Email: address, User: "root", Challenge: testHash(i),
 			ChallengeExpiry: l.now, Lifetime: 3600_000_000,
 		})
 	}
-	there := func() (text string) {
+	sessionIDs := func() (text string) {
 		for s := range l.organization("acme").Sessions() {
 			text += string(s.ID)
 		}
@@ -316,23 +316,23 @@ func TestOrganizations_breakGlass(t *testing.T) {
 	}
 	fields.BreakGlass = fields.BreakGlass[1:]
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
-	if got := there(); got != "02" {
+	if got := sessionIDs(); got != "02" {
 		t.Errorf("after an address left the list, sessions %q stay", got)
 	}
 	fields.RootEmail = ""
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
-	if got := there(); got != "2" {
+	if got := sessionIDs(); got != "2" {
 		t.Errorf("after the root user's address went, sessions %q stay", got)
 	}
 	fields.Domains = nil // the addresses stay, although they are in no domain any more
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	bad := fields
 	bad.BreakGlass = []string{"c@acme.example"}
-	l.refuse("acme", &command.UpdateOrganization{OrganizationFields: bad}, directory.KindInvalid)
+	l.mustReject("acme", &command.UpdateOrganization{OrganizationFields: bad}, directory.KindInvalid)
 	bad = fields
 	bad.SignIn.SessionIdle = 5
-	l.refuse("acme", &command.UpdateOrganization{OrganizationFields: bad}, directory.KindInvalid)
+	l.mustReject("acme", &command.UpdateOrganization{OrganizationFields: bad}, directory.KindInvalid)
 	bad.Slug = "new"
-	l.refuse("new", &command.CreateOrganization{OrganizationFields: bad}, directory.KindInvalid)
-	wantList(t, "messages", l.waiting(), "8 root@acme.example ", "8 a@acme.example ", "8 b@sub.acme.example ", "4  ", "3 a@acme.example ", "3 b@sub.acme.example ", "4  a@acme.example, b@sub.acme.example")
+	l.mustReject("new", &command.CreateOrganization{OrganizationFields: bad}, directory.KindInvalid)
+	wantList(t, "messages", l.outboxLines(), "8 root@acme.example ", "8 a@acme.example ", "8 b@sub.acme.example ", "4  ", "3 a@acme.example ", "3 b@sub.acme.example ", "4  a@acme.example, b@sub.acme.example")
 }

@@ -15,51 +15,51 @@ const (
 	maxAAGUID  = 16
 )
 
-func putSetupLink(tx *applying, o *state.Organization, p *command.PutSetupLink) (command.Result, *directory.Error) {
+func putSetupLink(tx *txn, o *state.Organization, p *command.PutSetupLink) (command.Result, *directory.Error) {
 	switch {
 	case p.Hash == directory.Hash{}:
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "hash", "a set-up link needs a hash")
-	case p.Expires <= tx.now || p.Expires > tx.now+directory.MaxLinkLife:
+	case p.Expires <= tx.now || p.Expires > tx.now+directory.MaxEnrollmentLinkTTL:
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "expires", "a set-up link works for a week at the most")
 	}
-	next, refusal := credentialsOf(tx, o, p.Email, p.Handle)
+	next, refusal := loadOrInitCredentials(tx, o, p.Email, p.Handle)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	works := slices.DeleteFunc(slices.Clone(next.Links), func(l directory.SetupLink) bool {
+	links := slices.DeleteFunc(slices.Clone(next.Links), func(l directory.EnrollmentLink) bool {
 		return l.Hash == p.Hash || l.Expires <= tx.now
 	})
-	works = append(works, directory.SetupLink{Hash: p.Hash, Expires: p.Expires})
-	next.Links = works[max(0, len(works)-directory.MaxSetupLinks):]
+	links = append(links, directory.EnrollmentLink{Hash: p.Hash, Expires: p.Expires})
+	next.Links = links[max(0, len(links)-directory.MaxEnrollmentLinks):]
 	next.Modified, next.Version = tx.now, tx.seq
 	tx.state.PutCredentials(o, &next)
-	tx.tell("credentials.link_made", p.Email, "")
-	return tx.changed(next.Created), nil
+	tx.audit("credentials.link_made", p.Email, "")
+	return tx.changedResult(next.Created), nil
 }
 
-// follow uses up the set-up link by which credentials are changed. The others are void then: what they were mailed for has been
+// consumeEnrollmentLink uses up the set-up link by which credentials are changed. The others are void then: what they were mailed for has been
 // done.
-func follow(c *directory.Credentials, by command.Setup, now directory.Time) *directory.Error {
-	link, works := c.SetupLink(by.Link, now)
-	if by.Link != (directory.Hash{}) && !works {
+func consumeEnrollmentLink(c *directory.Credentials, setup command.Setup, now directory.Time) *directory.Error {
+	link, valid := c.EnrollmentLink(setup.Link, now)
+	if setup.Link != (directory.Hash{}) && !valid {
 		return directory.Errorf(directory.KindStale, "link", "the set-up link was used, has expired, or newer ones were mailed")
 	}
 	c.Links = nil
-	if works && by.Next != (directory.Hash{}) {
-		c.Links = []directory.SetupLink{{Hash: by.Next, Expires: link.Expires}}
+	if valid && setup.Next != (directory.Hash{}) {
+		c.Links = []directory.EnrollmentLink{{Hash: setup.Next, Expires: link.Expires}}
 	}
 	return nil
 }
 
-func putPasskey(tx *applying, o *state.Organization, p *command.PutPasskey) (command.Result, *directory.Error) {
-	if refusal := passkeyFits(p); refusal != nil {
+func putPasskey(tx *txn, o *state.Organization, p *command.PutPasskey) (command.Result, *directory.Error) {
+	if refusal := validatePasskey(p); refusal != nil {
 		return command.Result{}, refusal
 	}
-	next, refusal := credentialsOf(tx, o, p.Email, p.Handle)
+	next, refusal := loadOrInitCredentials(tx, o, p.Email, p.Handle)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := follow(&next, p.Setup, tx.now); refusal != nil {
+	if refusal := consumeEnrollmentLink(&next, p.Setup, tx.now); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if _, taken := tx.state.CredentialsByPasskey(p.ID); taken {
@@ -75,11 +75,11 @@ func putPasskey(tx *applying, o *state.Organization, p *command.PutPasskey) (com
 	if next.User != "" {
 		tx.state.DropInvitation(o, next.User)
 	}
-	tx.tell("credentials.passkey_added", p.Email, "")
-	return tx.keep(o, &next, "passkey added"), nil
+	tx.audit("credentials.passkey_added", p.Email, "")
+	return tx.saveCredentials(o, &next, "passkey added"), nil
 }
 
-func passkeyFits(p *command.PutPasskey) *directory.Error {
+func validatePasskey(p *command.PutPasskey) *directory.Error {
 	switch {
 	case p.ID == "" || len(p.ID) > directory.MaxPasskeyID:
 		return directory.Errorf(directory.KindInvalid, "passkey", "a passkey's id has 1 to %d bytes", directory.MaxPasskeyID)
@@ -93,10 +93,10 @@ func passkeyFits(p *command.PutPasskey) *directory.Error {
 	return nil
 }
 
-func deletePasskey(tx *applying, o *state.Organization, p *command.DeletePasskey) (command.Result, *directory.Error) {
+func deletePasskey(tx *txn, o *state.Organization, p *command.DeletePasskey) (command.Result, *directory.Error) {
 	var next directory.Credentials
-	if present, ok := o.Credentials(p.Email); ok {
-		next = *present
+	if current, ok := o.Credentials(p.Email); ok {
+		next = *current
 	}
 	index := passkeyIndex(&next, p.ID)
 	if index < 0 {
@@ -104,8 +104,8 @@ func deletePasskey(tx *applying, o *state.Organization, p *command.DeletePasskey
 	}
 	next.Passkeys = slices.Delete(slices.Clone(next.Passkeys), index, index+1)
 	next.Links = nil
-	tx.tell("credentials.passkey_deleted", p.Email, "")
-	return tx.keep(o, &next, "passkey deleted"), nil
+	tx.audit("credentials.passkey_deleted", p.Email, "")
+	return tx.saveCredentials(o, &next, "passkey deleted"), nil
 }
 
 // passkeyIndex finds a passkey by its raw id; -1: there is none.
@@ -113,24 +113,24 @@ func passkeyIndex(c *directory.Credentials, id string) int {
 	return slices.IndexFunc(c.Passkeys, func(p directory.Passkey) bool { return p.ID == id })
 }
 
-func putRecovery(tx *applying, o *state.Organization, p *command.PutRecovery) (command.Result, *directory.Error) {
-	if refusal := recoveryFits(tx, p); refusal != nil {
+func putRecovery(tx *txn, o *state.Organization, p *command.PutRecovery) (command.Result, *directory.Error) {
+	if refusal := validateRecoveryCodes(tx, p); refusal != nil {
 		return command.Result{}, refusal
 	}
-	next, refusal := credentialsOf(tx, o, p.Email, p.Handle)
+	next, refusal := loadOrInitCredentials(tx, o, p.Email, p.Handle)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := follow(&next, p.Setup, tx.now); refusal != nil {
+	if refusal := consumeEnrollmentLink(&next, p.Setup, tx.now); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next.Recovery = p.Hashes
-	tx.tell("credentials.recovery_changed", p.Email, "")
-	return tx.keep(o, &next, "recovery codes replaced"), nil
+	tx.audit("credentials.recovery_changed", p.Email, "")
+	return tx.saveCredentials(o, &next, "recovery codes replaced"), nil
 }
 
-// recoveryFits wants few codes, each once and nobody else's.
-func recoveryFits(tx *applying, p *command.PutRecovery) *directory.Error {
+// validateRecoveryCodes wants few codes, each once and nobody else's.
+func validateRecoveryCodes(tx *txn, p *command.PutRecovery) *directory.Error {
 	if len(p.Hashes) > directory.MaxRecoveryCodes {
 		return directory.Errorf(directory.KindTooLarge, "recovery", "at most %d recovery codes", directory.MaxRecoveryCodes)
 	}
@@ -148,59 +148,61 @@ func recoveryFits(tx *applying, p *command.PutRecovery) *directory.Error {
 	return nil
 }
 
-func deleteCredentials(tx *applying, o *state.Organization, p *command.DeleteCredentials) (command.Result, *directory.Error) {
-	present, ok := o.Credentials(p.Email)
+func deleteCredentials(tx *txn, o *state.Organization, p *command.DeleteCredentials) (command.Result, *directory.Error) {
+	current, ok := o.Credentials(p.Email)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "this address has neither passkey nor recovery code")
 	}
-	tx.signInOf = accountAt(o, p.Email)
-	endLocalSessions(tx, o, present)
-	next := directory.Credentials{Organization: present.Organization, Email: present.Email, Created: present.Created}
-	tx.tell("credentials.deleted", p.Email, "")
-	return tx.keep(o, &next, "passkeys and recovery codes deleted"), nil
+	tx.signInUser = userForCredentials(o, p.Email)
+	endLocalSessions(tx, o, current)
+	next := directory.Credentials{Organization: current.Organization, Email: current.Email, Created: current.Created}
+	tx.audit("credentials.deleted", p.Email, "")
+	return tx.saveCredentials(o, &next, "passkeys and recovery codes deleted"), nil
 }
 
 // endLocalSessions ends the sessions that an address opened here: as what it is, and as the invited person that it was.
-func endLocalSessions(tx *applying, o *state.Organization, held *directory.Credentials) {
-	local := func(s *directory.Session) bool { return s.Kind == directory.SessionLocal }
-	if invited, ok := o.User(held.User); ok {
-		tx.state.DeleteSessionsOf(o, invited.Number, local)
+func endLocalSessions(tx *txn, o *state.Organization, creds *directory.Credentials) {
+	isLocal := func(s *directory.Session) bool { return s.Kind == directory.SessionLocal }
+	if invited, ok := o.User(creds.User); ok {
+		tx.state.DeleteSessionsOf(o, invited.Number, isLocal)
 	}
-	switch kind, user := o.AccountKind(held.Email); {
+	switch kind, user := o.AccountKind(creds.Email); {
 	case user == nil:
 	case kind == directory.AccountBreakGlass:
-		tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool { return s.Kind == directory.SessionBreakGlass && s.Email == held.Email })
+		tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool {
+			return s.Kind == directory.SessionBreakGlass && s.Email == creds.Email
+		})
 	default:
-		tx.state.DeleteSessionsOf(o, user.Number, local)
+		tx.state.DeleteSessionsOf(o, user.Number, isLocal)
 	}
 }
 
-// forgetName follows every change or deletion of a user. It drops the credentials of a name that the user no longer has, and records that
+// releaseFormerNames follows every change or deletion of a user. It drops the credentials of a name that the user no longer has, and records that
 // name for a later erasure.
-func (tx *applying) forgetName(o *state.Organization, old *directory.User) {
-	tx.state.NoteFormerNames(o, old)
+func (tx *txn) releaseFormerNames(o *state.Organization, old *directory.User) {
+	tx.state.RecordFormerNames(o, old)
 	if old.Source == directory.SourceInvited {
-		tx.state.ForgetCredentials(o, old.UserNameKey)
+		tx.state.DeleteStaleCredentials(o, old.UserNameKey)
 	}
 }
 
-// isAddress reports whether a text may be an e-mail address. Services, which have Unicode tables, look closer.
-func isAddress(text string) bool {
-	local, domain, _ := strings.Cut(text, "@")
-	return local != "" && domain != "" && len(text) <= maxAddress
+// looksLikeEmail reports whether a text may be an e-mail address. Services, which have Unicode tables, look closer.
+func looksLikeEmail(s string) bool {
+	local, domain, _ := strings.Cut(s, "@")
+	return local != "" && domain != "" && len(s) <= maxAddress
 }
 
-// credentialsOf returns an address's credentials, or what new ones begin with.
-func credentialsOf(tx *applying, o *state.Organization, email, handle string) (directory.Credentials, *directory.Error) {
-	if !isAddress(email) {
+// loadOrInitCredentials returns an address's credentials, or what new ones begin with.
+func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string) (directory.Credentials, *directory.Error) {
+	if !looksLikeEmail(email) {
 		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "email", "this is not an e-mail address")
 	}
 	kind, user := o.AccountKind(email)
-	if kind == directory.AccountNone || kind == directory.AccountInvited && o.Lapsed(user, tx.now) {
+	if kind == directory.AccountNone || kind == directory.AccountInvited && o.InvitationExpired(user, tx.now) {
 		return directory.Credentials{}, directory.Errorf(directory.KindForbidden, "email", "this address is nothing to the organization")
 	}
-	if present, ok := o.Credentials(email); ok {
-		return *present, nil
+	if current, ok := o.Credentials(email); ok {
+		return *current, nil
 	}
 	next := directory.Credentials{Organization: tx.organizationID, Email: email, Handle: handle, Created: tx.now}
 	if kind == directory.AccountInvited {
@@ -219,10 +221,10 @@ func credentialsOf(tx *applying, o *state.Organization, email, handle string) (d
 	return next, nil
 }
 
-// keep writes changed credentials and lets their owner know.
-func (tx *applying) keep(o *state.Organization, next *directory.Credentials, what string) command.Result {
+// saveCredentials writes changed credentials and lets their owner know.
+func (tx *txn) saveCredentials(o *state.Organization, next *directory.Credentials, detail string) command.Result {
 	next.Modified, next.Version = tx.now, tx.seq
 	tx.state.PutCredentials(o, next)
-	tx.message(directory.Message{Kind: directory.MessageCredentials, Subject: next.Email, Detail: what})
-	return tx.changed(next.Created)
+	tx.enqueueMessage(directory.Message{Kind: directory.MessageCredentials, Subject: next.Email, Detail: detail})
+	return tx.changedResult(next.Created)
 }

@@ -26,7 +26,7 @@ func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
 			marked++
 		}
 	}
-	if left := l.markers(); marked != 2 || len(left) > 0 {
+	if left := l.findMarkers(); marked != 2 || len(left) > 0 {
 		t.Errorf("%d of 2 entries are still marked; left of the erased user: %q", marked, left)
 	}
 }

@@ -8,32 +8,32 @@ import (
 	"domicile/fsm/state"
 )
 
-func putDomain(tx *applying, o *state.Organization, p *command.PutDomain) (command.Result, *directory.Error) {
+func putDomain(tx *txn, o *state.Organization, p *command.PutDomain) (command.Result, *directory.Error) {
 	if refusal := asRefusal(directory.ValidateDomain(p.Name)); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if p.Challenge == "" || len(p.Challenge) > directory.MaxChallenge {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "challenge", "a challenge has 1 to %d bytes", directory.MaxChallenge)
 	}
-	if refusal := domainFree(tx, p.Name); refusal != nil {
+	if refusal := checkDomainAvailable(tx, p.Name); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next := &directory.Domain{Organization: tx.organizationID, Name: p.Name, Challenge: p.Challenge, Created: tx.now, Version: tx.seq}
-	old, had := o.Domain(p.Name)
+	old, exists := o.Domain(p.Name)
 	switch {
-	case had && (old.State == directory.DomainVerified || old.State == directory.DomainPending && old.Challenge == p.Challenge):
+	case exists && (old.State == directory.DomainVerified || old.State == directory.DomainPending && old.Challenge == p.Challenge):
 		return command.Result{Version: old.Version, Created: old.Created}, nil
-	case had:
+	case exists:
 		next.Created = old.Created
 	case state.Domains.Count(o) >= directory.MaxDomains:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "domain", "at most %d domains", directory.MaxDomains)
 	}
 	state.Domains.Put(o, next)
-	tx.tell("domain.claimed", p.Name, "")
-	return tx.changed(next.Created), nil
+	tx.audit("domain.claimed", p.Name, "")
+	return tx.changedResult(next.Created), nil
 }
 
-func checkDomain(tx *applying, o *state.Organization, p *command.CheckDomain) (command.Result, *directory.Error) {
+func checkDomain(tx *txn, o *state.Organization, p *command.CheckDomain) (command.Result, *directory.Error) {
 	old, ok := o.Domain(p.Name)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no claim to domain %q", p.Name)
@@ -44,27 +44,27 @@ func checkDomain(tx *applying, o *state.Organization, p *command.CheckDomain) (c
 	next := old.AfterCheck(p.Found, tx.now)
 	next.Version = tx.seq
 	if next.State == directory.DomainVerified {
-		if refusal := roomForDomain(tx, o.Record(), p.Name); refusal != nil {
+		if refusal := checkCanAddDomain(tx, o.Record(), p.Name); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
 	state.Domains.Put(o, &next)
 	switch {
 	case next.State == directory.DomainVerified && old.State != directory.DomainVerified:
-		gainDomain(tx, o.Record(), old.Name)
-		tellDomain(tx, &next, next.State.String())
+		addOrganizationDomain(tx, o.Record(), old.Name)
+		reportDomainStatus(tx, &next, next.State.String())
 	case next.State == directory.DomainLost && old.State == directory.DomainVerified:
-		loseDomain(tx, o.Record(), next.Name)
-		tellDomain(tx, &next, next.State.String())
+		removeOrganizationDomain(tx, o.Record(), next.Name)
+		reportDomainStatus(tx, &next, next.State.String())
 	case next.Misses == 1:
-		tellDomain(tx, &next, "missed")
+		reportDomainStatus(tx, &next, "missed")
 	}
-	return tx.changed(old.Created), nil
+	return tx.changedResult(old.Created), nil
 }
 
-// roomForDomain checks that a domain is the organization's, or may become so.
-func roomForDomain(tx *applying, org *directory.Organization, name string) *directory.Error {
-	if refusal := domainFree(tx, name); refusal != nil {
+// checkCanAddDomain checks that a domain is the organization's, or may become so.
+func checkCanAddDomain(tx *txn, org *directory.Organization, name string) *directory.Error {
+	if refusal := checkDomainAvailable(tx, name); refusal != nil {
 		return refusal
 	}
 	if len(org.Domains) >= directory.MaxDomains && !slices.Contains(org.Domains, name) {
@@ -73,15 +73,15 @@ func roomForDomain(tx *applying, org *directory.Organization, name string) *dire
 	return nil
 }
 
-// domainFree checks that a domain is no other organization's. The refusal does not say whose it is.
-func domainFree(tx *applying, name string) *directory.Error {
+// checkDomainAvailable checks that a domain is no other organization's. The refusal does not say whose it is.
+func checkDomainAvailable(tx *txn, name string) *directory.Error {
 	if holder, taken := tx.state.OrganizationByDomain(name); taken && holder.Record().ID != tx.organizationID {
 		return directory.Errorf(directory.KindConflict, "domain", "the domain belongs to another organization")
 	}
 	return nil
 }
 
-func gainDomain(tx *applying, old *directory.Organization, name string) {
+func addOrganizationDomain(tx *txn, old *directory.Organization, name string) {
 	if slices.Contains(old.Domains, name) {
 		return
 	}
@@ -91,7 +91,7 @@ func gainDomain(tx *applying, old *directory.Organization, name string) {
 	writeOrganization(tx, old, &next)
 }
 
-func loseDomain(tx *applying, old *directory.Organization, name string) {
+func removeOrganizationDomain(tx *txn, old *directory.Organization, name string) {
 	i := slices.Index(old.Domains, name)
 	if i < 0 {
 		return
@@ -102,15 +102,15 @@ func loseDomain(tx *applying, old *directory.Organization, name string) {
 	writeOrganization(tx, old, &next)
 }
 
-// tellDomain makes the message, and what the audit log says.
-func tellDomain(tx *applying, domain *directory.Domain, what string) {
-	tx.tell("domain."+what, domain.Name, "")
-	tx.message(directory.Message{
-		Kind: directory.MessageDomain, Subject: domain.Name, Detail: what,
+// reportDomainStatus makes the message, and what the audit log says.
+func reportDomainStatus(tx *txn, domain *directory.Domain, status string) {
+	tx.audit("domain."+status, domain.Name, "")
+	tx.enqueueMessage(directory.Message{
+		Kind: directory.MessageDomain, Subject: domain.Name, Detail: status,
 	})
 }
 
-func deleteDomain(tx *applying, o *state.Organization, p *command.DeleteDomain) (command.Result, *directory.Error) {
+func deleteDomain(tx *txn, o *state.Organization, p *command.DeleteDomain) (command.Result, *directory.Error) {
 	domain, ok := o.Domain(p.Name)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no claim to domain %q", p.Name)
@@ -118,11 +118,11 @@ func deleteDomain(tx *applying, o *state.Organization, p *command.DeleteDomain) 
 	state.Domains.Delete(o, domain)
 	changed := ""
 	if domain.State == directory.DomainVerified {
-		loseDomain(tx, o.Record(), p.Name)
+		removeOrganizationDomain(tx, o.Record(), p.Name)
 		changed = "domains"
 	}
-	tx.tell("domain.deleted", p.Name, changed)
-	return tx.changed(domain.Created), nil
+	tx.audit("domain.deleted", p.Name, changed)
+	return tx.changedResult(domain.Created), nil
 }
 
 // dropDomainClaims removes the claims to domains that an update takes from the organization.

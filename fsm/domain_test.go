@@ -11,13 +11,13 @@ import (
 
 const oneDay = directory.Time(24 * 3600 * 1_000_000)
 
-func (l *ledger) checkRecord(found bool) command.Result {
+func (l *ledger) reportDNSCheck(found bool) command.Result {
 	l.Helper()
 	return l.do("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: found})
 }
 
-func TestDomains_life(t *testing.T) {
-	l := newLedger(t).acme(0).raised()
+func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
+	l := newLedger(t).withAcme(0).raiseToLevel2()
 	l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"})
 	claim := func() *directory.Domain { domain, _ := l.organization("acme").Domain("new.example"); return domain }
 	if r := l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"}); r.Changed || r.Version != claim().Version {
@@ -26,45 +26,45 @@ func TestDomains_life(t *testing.T) {
 	if r := l.do("acme", &command.CheckDomain{Name: "new.example", Challenge: "old", Found: true}); r.Changed || claim().State != directory.DomainPending {
 		t.Errorf("a check for another challenge: %+v", r)
 	}
-	l.checkRecord(false)
+	l.reportDNSCheck(false)
 	if claim().Checked != l.now || claim().Misses != 0 {
 		t.Errorf("a check that found nothing yet: %+v", claim())
 	}
-	before := l.record().Version
-	found := l.checkRecord(true)
-	if org := l.record(); org.Version != found.Version || org.Version == before || fmt.Sprint(org.Domains) != "[acme.example new.example]" {
+	before := l.acmeRecord().Version
+	found := l.reportDNSCheck(true)
+	if org := l.acmeRecord(); org.Version != found.Version || org.Version == before || fmt.Sprint(org.Domains) != "[acme.example new.example]" {
 		t.Errorf("organization %+v", org)
 	}
 	if r := l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "fresh"}); r.Changed || claim().Challenge != "challenge" {
 		t.Errorf("the claim of a verified domain: %+v", r)
 	}
 	for range 3 {
-		l.checkRecord(false)
+		l.reportDNSCheck(false)
 		if claim().Misses == 1 {
-			wantList(t, "messages", l.waiting(), "5 new.example verified", "5 new.example missed")
+			wantList(t, "messages", l.outboxLines(), "5 new.example verified", "5 new.example missed")
 		}
 		l.now += 3 * oneDay
 	}
 	if claim().State != directory.DomainVerified {
 		t.Error("a domain is lost too early")
 	}
-	l.checkRecord(false)
-	if org := l.record(); claim().State != directory.DomainLost || fmt.Sprint(org.Domains) != "[acme.example]" {
+	l.reportDNSCheck(false)
+	if org := l.acmeRecord(); claim().State != directory.DomainLost || fmt.Sprint(org.Domains) != "[acme.example]" {
 		t.Errorf("claim %+v, organization %+v", claim(), org)
 	}
-	if _, leads := l.fsm.View().OrganizationByDomain("new.example"); leads {
+	if _, ok := l.fsm.View().OrganizationByDomain("new.example"); ok {
 		t.Error("a lost domain still leads to the organization")
 	}
-	wantList(t, "messages", l.waiting(), "5 new.example lost") // the others are too old
-	wantList(t, "audit", l.audit(), "domain.lost new.example", "domain.missed new.example", "domain.verified new.example", "domain.claimed new.example")
+	wantList(t, "messages", l.outboxLines(), "5 new.example lost") // the others are too old
+	wantList(t, "audit", l.auditLines(), "domain.lost new.example", "domain.missed new.example", "domain.verified new.example", "domain.claimed new.example")
 	l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "again"})
-	if claim().State != directory.DomainPending || claim().Created != dawn {
+	if claim().State != directory.DomainPending || claim().Created != testEpoch {
 		t.Errorf("a lost domain that is claimed again: %+v", claim())
 	}
 }
 
-func TestDomains_rules(t *testing.T) {
-	l := newLedger(t).acme(0).raised()
+func TestDomains_belongToOneOrganization(t *testing.T) {
+	l := newLedger(t).withAcme(0).raiseToLevel2()
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other", Domains: []string{"other.example"}}})
 	for name, c := range map[string]struct {
 		put  command.PutDomain
@@ -82,22 +82,22 @@ func TestDomains_rules(t *testing.T) {
 			if c.want == directory.KindNotFound {
 				org = "nowhere"
 			}
-			l.refuse(org, &c.put, c.want)
+			l.mustReject(org, &c.put, c.want)
 		})
 	}
 	l.TB = t
-	l.refuse("acme", &command.CheckDomain{Name: "new.example"}, directory.KindNotFound)
-	l.refuse("acme", &command.DeleteDomain{Name: "new.example"}, directory.KindNotFound)
+	l.mustReject("acme", &command.CheckDomain{Name: "new.example"}, directory.KindNotFound)
+	l.mustReject("acme", &command.DeleteDomain{Name: "new.example"}, directory.KindNotFound)
 
 	// Two claim one domain: the first to prove it gets it.
 	put := &command.PutDomain{Name: "new.example", Challenge: "challenge"}
 	l.do("acme", put)
 	l.do("other", put)
 	l.do("other", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true})
-	l.refuse("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true}, directory.KindConflict)
-	l.checkRecord(false) // goes on
+	l.mustReject("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true}, directory.KindConflict)
+	l.reportDNSCheck(false) // goes on
 	l.do("other", &command.DeleteDomain{Name: "new.example"})
-	l.checkRecord(true)
+	l.reportDNSCheck(true)
 	if holder, _ := l.fsm.View().OrganizationByDomain("new.example"); holder.Record().ID != "acme" {
 		t.Errorf("the domain leads to %s", holder.Record().ID)
 	}
@@ -110,17 +110,17 @@ func TestDomains_rules(t *testing.T) {
 	// The claim of a domain that the operator gave is not needed for it.
 	l.do("acme", &command.PutDomain{Name: "acme.example", Challenge: "challenge"})
 	l.do("acme", &command.DeleteDomain{Name: "acme.example"})
-	if got := fmt.Sprint(l.record().Domains); got != "[acme.example]" {
+	if got := fmt.Sprint(l.acmeRecord().Domains); got != "[acme.example]" {
 		t.Errorf("domains %s", got)
 	}
 	for i := range directory.MaxDomains {
 		l.do("acme", &command.PutDomain{Name: fmt.Sprintf("d%d.example", i), Challenge: "challenge"})
 	}
-	l.refuse("acme", put, directory.KindTooLarge)
+	l.mustReject("acme", put, directory.KindTooLarge)
 	for i := range directory.MaxDomains - 1 {
 		l.do("acme", &command.CheckDomain{Name: fmt.Sprintf("d%d.example", i), Challenge: "challenge", Found: true})
 	}
-	l.refuse("acme", &command.CheckDomain{Name: "d99.example", Challenge: "challenge", Found: true}, directory.KindTooLarge)
+	l.mustReject("acme", &command.CheckDomain{Name: "d99.example", Challenge: "challenge", Found: true}, directory.KindTooLarge)
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
 	}

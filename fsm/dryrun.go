@@ -10,7 +10,7 @@ import (
 // try commands on it and read it at the same time.
 func DryRun(v *state.View, c command.Command) (command.Result, *state.View) {
 	fork := v.Fork()
-	tx := newApplying(fork, &c)
+	tx := newTxn(fork, &c)
 	result, refusal := tx.apply(&c)
 	result.Seq, result.Error = tx.seq, refusal
 	return result, fork.Publish()

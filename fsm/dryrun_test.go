@@ -9,24 +9,24 @@ import (
 )
 
 // A dry run answers what the command will answer, gives the view that it will make, and changes nothing.
-func TestDryRun(t *testing.T) {
-	l := newLedger(t).acme(3)
-	l.do("acme", l.signIn(0, 0))
-	l.do("acme", &command.StageMembers{Change: change(1), Add: userIDs(0, 2)})
+func TestDryRun_matchesRealCommand(t *testing.T) {
+	l := newLedger(t).withAcme(3)
+	l.do("acme", l.signInCommand(0, 0))
+	l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(0, 2)})
 	for _, p := range []command.Payload{
 		createUserCommand(5), createUserCommand(0), &command.DeleteUser{ID: userID(0)}, &command.DeleteOrganization{},
-		&command.CreateGroup{ID: "group", Source: directory.SourceSCIM, Staged: change(1)},
+		&command.CreateGroup{ID: "group", Source: directory.SourceSCIM, Staged: testChangeID(1)},
 		&command.AppendSyncLog{Rows: []directory.SyncRow{{Status: 400}}},
 		&command.CreateOrganization{},
 	} {
 		t.Run(p.Kind().String(), func(t *testing.T) {
-			l := &ledger{TB: t, fsm: reborn(t, l.fsm), now: l.now, index: l.index}
+			l := &ledger{TB: t, fsm: cloneViaSnapshot(t, l.fsm), now: l.now, index: l.index}
 			before, digest := l.fsm.View(), l.fsm.View().Digest()
 			c := l.command("acme", p)
 			c.Note = &directory.SyncNote{Method: directory.SyncPost}
-			tried, after := DryRun(before, c)
-			if again, _ := DryRun(before, c); !sameResults([]command.Result{again}, []command.Result{tried}) {
-				t.Errorf("tried again: %+v, first %+v", again, tried)
+			preview, after := DryRun(before, c)
+			if second, _ := DryRun(before, c); !sameResults([]command.Result{second}, []command.Result{preview}) {
+				t.Errorf("tried again: %+v, first %+v", second, preview)
 			}
 			if before.Digest() != digest || after == before {
 				t.Error("the dry run changed the view")
@@ -34,15 +34,15 @@ func TestDryRun(t *testing.T) {
 			if err := after.Check(); err != nil {
 				t.Error(err)
 			}
-			real := l.send(c)
-			if !sameResults(real, []command.Result{tried}) {
-				t.Errorf("tried %+v, then %+v", tried, real[0])
+			applied := l.send(c)
+			if !sameResults(applied, []command.Result{preview}) {
+				t.Errorf("tried %+v, then %+v", preview, applied[0])
 			}
 			fork, _ := DryRun(l.fsm.View(), l.command("", &command.RaiseLevel{}))
-			if fork.Seq != real[0].Seq+1 {
-				t.Errorf("seq %d follows %d", fork.Seq, real[0].Seq)
+			if fork.Seq != applied[0].Seq+1 {
+				t.Errorf("seq %d follows %d", fork.Seq, applied[0].Seq)
 			}
-			if _, fromReal := DryRun(l.fsm.View(), l.command("", &command.RaiseLevel{})); after.OrganizationCount() != fromReal.OrganizationCount() || after.Sessions() != fromReal.Sessions() {
+			if _, fromReal := DryRun(l.fsm.View(), l.command("", &command.RaiseLevel{})); after.OrganizationCount() != fromReal.OrganizationCount() || after.SessionCount() != fromReal.SessionCount() {
 				t.Error("the tried view is not the one that came")
 			}
 		})
@@ -50,17 +50,17 @@ func TestDryRun(t *testing.T) {
 }
 
 // Dry runs over one view, readers of it and the writer do not disturb each other: run with -race.
-func TestDryRun_concurrently(t *testing.T) {
-	f, w := newFSM(t), newWorld(11)
+func TestDryRun_isSafeForConcurrentUse(t *testing.T) {
+	f, w := newFSM(t), newGenerator(11)
 	for i := range 100 {
 		data, _ := w.entry(f.View())
 		apply(t, f, uint64(i+1), data)
 	}
 	view, digest := f.View(), f.View().Digest()
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for seed := range uint64(3) {
-		all.Go(func() {
-			w := newWorld(seed)
+		wg.Go(func() {
+			w := newGenerator(seed)
 			w.view = view
 			for range 200 {
 				if _, after := DryRun(view, w.command()); after.Check() != nil {
@@ -69,9 +69,9 @@ func TestDryRun_concurrently(t *testing.T) {
 			}
 		})
 	}
-	all.Go(func() {
+	wg.Go(func() {
 		for range 20 {
-			walk(view)
+			walkView(view)
 			if view.Digest() != digest {
 				t.Error("the view changed")
 			}
@@ -81,7 +81,7 @@ func TestDryRun_concurrently(t *testing.T) {
 		data, _ := w.entry(f.View())
 		apply(t, f, uint64(101+i), data)
 	}
-	all.Wait()
+	wg.Wait()
 	if view.Digest() != digest || view.Check() != nil || f.View().Check() != nil {
 		t.Error("the view changed")
 	}

@@ -21,7 +21,7 @@ var marker = regexp.MustCompile(`(?i)[ -~]{0,30}(marker[ -~]{0,30}|\+4930999)`)
 func newLedgerAt(t *testing.T, level uint64) *ledger {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: level})
-	return l.acme(2)
+	return l.withAcme(2)
 }
 
 func personFields(address, externalID, name string) command.UserFields {
@@ -32,11 +32,11 @@ func personFields(address, externalID, name string) command.UserFields {
 	}
 }
 
-// sync applies a command as a request of the identity provider, one second later.
-func (l *ledger) sync(p command.Payload, operations string) {
+// applyAsSCIMRequest applies a command as a request of the identity provider, one second later.
+func (l *ledger) applyAsSCIMRequest(p command.Payload, operations string) {
 	l.Helper()
 	l.now += 1_000_000
-	if result := l.noted(p, directory.SyncNote{Method: directory.SyncPatch, Operations: operations}); result.Error != nil {
+	if result := l.applyWithNote(p, directory.SyncNote{Method: directory.SyncPatch, Operations: operations}); result.Error != nil {
 		l.Fatalf("%s: %v", p.Kind(), result.Error)
 	}
 }
@@ -51,11 +51,11 @@ func (l *ledger) logFailures(rows ...directory.SyncRow) {
 
 func (l *ledger) logRefusal(address string, at directory.Time) {
 	l.Helper()
-	l.do("acme", &command.RecordRefusals{Rows: []directory.SignIn{{At: at, Way: directory.WayProvider, Reason: "unknown", Email: address}}})
+	l.do("acme", &command.RecordRefusals{Rows: []directory.SignIn{{At: at, Method: directory.SignInProvider, Reason: "unknown", Email: address}}})
 }
 
-// markers returns the places where a snapshot has a marker.
-func (l *ledger) markers() []string {
+// findMarkers returns the places where a snapshot has a marker.
+func (l *ledger) findMarkers() []string {
 	l.Helper()
 	var snapshot bytes.Buffer
 	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
@@ -77,15 +77,15 @@ func (l *ledger) leaveTraces() {
 	l.do("acme", &command.PutSCIMID{ID: "ann", SCIMID: "marker-scim"})
 	third := personFields("Marker3@acme.example", "marker-id-3", "Marker Three")
 	third.Emails = append(third.Emails, "marker3b@acme.example")
-	l.sync(&command.ReplaceUser{ID: "ann", UserFields: third}, `[{"op":"replace","path":"title","value":"marker"}]`)
-	l.sync(&command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{
+	l.applyAsSCIMRequest(&command.ReplaceUser{ID: "ann", UserFields: third}, `[{"op":"replace","path":"title","value":"marker"}]`)
+	l.applyAsSCIMRequest(&command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 		DisplayName: "Group", DisplayNameKey: "group", Attributes: `{"displayName":"Group"}`,
 	}}, "")
-	l.sync(&command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Add: []directory.ResourceID{"ann"}},
+	l.applyAsSCIMRequest(&command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Add: []directory.ResourceID{"ann"}},
 		`[{"op":"add","path":"members","value":[{"display":"Marker Three","value":"ann"}]}]`)
 	last := personFields("marker4@acme.example", "marker-id-4", "Marker Four")
-	l.sync(&command.ReplaceUser{ID: "ann", UserFields: last}, "")
-	signIn := l.signIn(0, 1)
+	l.applyAsSCIMRequest(&command.ReplaceUser{ID: "ann", UserFields: last}, "")
+	signIn := l.signInCommand(0, 1)
 	signIn.User, signIn.Subject = "ann", "marker-subject"
 	l.do("acme", signIn)
 	l.logRefusal("marker3b@acme.example", l.now)
@@ -100,23 +100,23 @@ func (l *ledger) leaveTraces() {
 		directory.SyncRow{Resource: "Group", ID: "group", Name: "Group", SyncNote: directory.SyncNote{LeftOut: []string{"members: marker1@acme.example"}}},
 		directory.SyncRow{Document: `{"Operations":[{"path":"emails[value eq \"marker3b@acme.example\"]"}]}`},
 	)
-	l.refuse("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: last}, directory.KindConflict)
+	l.mustReject("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: last}, directory.KindConflict)
 }
 
 func TestErasure_leavesNoValue(t *testing.T) {
 	for name, erase := range map[string]func(*ledger){
 		"by an owner": func(l *ledger) {
-			l.sync(&command.DeleteUser{ID: "ann"}, "")
-			l.sync(&command.EraseUser{ID: "ann"}, "")
+			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
+			l.applyAsSCIMRequest(&command.EraseUser{ID: "ann"}, "")
 		},
-		"with the deletion": func(l *ledger) { l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "") },
+		"with the deletion": func(l *ledger) { l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "") },
 		"after 30 days": func(l *ledger) {
-			l.sync(&command.DeleteUser{ID: "ann"}, "")
-			l.now += directory.DeletedLife
+			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
+			l.now += directory.DeletedRetention
 			l.do("", &command.AckMessages{})
 		},
 		"beyond the limit of deleted users": func(l *ledger) {
-			l.sync(&command.DeleteUser{ID: "ann"}, "")
+			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
 			for from := 2; from < directory.MaxDeletedUsers+2; from += 100 {
 				var batch []command.Command
 				for i := from; i < from+100; i++ {
@@ -134,7 +134,7 @@ func TestErasure_leavesNoValue(t *testing.T) {
 				l.Fatal(err)
 			}
 			l.restart(&snapshot)
-			l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
+			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -143,7 +143,7 @@ func TestErasure_leavesNoValue(t *testing.T) {
 			l.leaveTraces()
 			hashes := l.auditHashes()
 			erase(l)
-			if found := l.markers(); len(found) > 0 {
+			if found := l.findMarkers(); len(found) > 0 {
 				t.Errorf("the snapshot has %q", found)
 			}
 			if got := l.auditHashes(); len(got) < len(hashes) || !slices.Equal(got[:len(hashes)], hashes) {
@@ -152,9 +152,9 @@ func TestErasure_leavesNoValue(t *testing.T) {
 			if !slices.ContainsFunc(l.syncLog(), func(row *directory.SyncRow) bool { return row.ID == userID(0) && row.Name == "user.0@acme.example" }) {
 				t.Error("a row about another user has lost that user's name")
 			}
-			if view := l.fsm.View(); !view.Erased("acme", "ann") || view.Erased("other", "ann") ||
-				!view.ErasedIdentity("acme", "", "marker-scim") || !view.ErasedIdentity("acme", "", "", "marker1@acme.example") ||
-				view.ErasedIdentity("other", "", "marker-scim", "marker1@acme.example") {
+			if view := l.fsm.View(); !view.IsErased("acme", "ann") || view.IsErased("other", "ann") ||
+				!view.IsErasedIdentity("acme", "", "marker-scim") || !view.IsErasedIdentity("acme", "", "", "marker1@acme.example") ||
+				view.IsErasedIdentity("other", "", "marker-scim", "marker1@acme.example") {
 				t.Error("the erasure is not remembered for exactly this organization")
 			}
 		})
@@ -180,7 +180,7 @@ func TestErasure_coversRowsThatArriveLate(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	l.leaveTraces()
 	before := l.now
-	l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
+	l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 	l.now += 1_000_000
 	l.logRefusal("marker4@acme.example", before)
 	l.logFailures(
@@ -189,7 +189,7 @@ func TestErasure_coversRowsThatArriveLate(t *testing.T) {
 		directory.SyncRow{Resource: "User", ID: "marker-scim", Document: `{"title":"marker"}`},
 		directory.SyncRow{Resource: "Group", ID: "group", Document: `{"members":[{"display":"Marker Four","value":"ann"}]}`},
 	)
-	if found := l.markers(); len(found) > 0 {
+	if found := l.findMarkers(); len(found) > 0 {
 		t.Errorf("the snapshot has %q", found)
 	}
 	l.logFailures(directory.SyncRow{Resource: "User", Name: "marker4@acme.example"})
@@ -202,10 +202,10 @@ func TestErasure_keepsTheDataOfTheNextHolderOfAnAddress(t *testing.T) {
 	const address = "shared@acme.example"
 	for _, deleted := range []bool{false, true} {
 		l := newLedgerAt(t, command.TenthLevel)
-		l.sync(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields(address, "marker-id", "Marker")}, "")
+		l.applyAsSCIMRequest(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields(address, "marker-id", "Marker")}, "")
 		l.logFailures(directory.SyncRow{Resource: "User", Name: address, Document: `{"title":"marker"}`})
-		l.sync(&command.DeleteUser{ID: "ann"}, "")
-		l.sync(&command.CreateUser{
+		l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
+		l.applyAsSCIMRequest(&command.CreateUser{
 			ID: "zed", Source: directory.SourceInvited, UserFields: personFields(address, "", "Zed"), Invitation: command.Invitation{Confirmed: true},
 		}, "")
 		l.do("acme", &command.ReplaceUser{ID: "zed", UserFields: personFields(address, "", "Zed Two")})
@@ -216,7 +216,7 @@ func TestErasure_keepsTheDataOfTheNextHolderOfAnAddress(t *testing.T) {
 			l.logFailures(directory.SyncRow{Resource: "User", Name: address, Document: `{"title":"Zed's"}`})
 		}
 		since := l.now
-		ofZed := func() (all []any) {
+		zedRows := func() (all []any) {
 			o := l.organization("acme")
 			for row := range o.SyncLog() {
 				if row.At == since {
@@ -233,25 +233,25 @@ func TestErasure_keepsTheDataOfTheNextHolderOfAnAddress(t *testing.T) {
 			}
 			return all
 		}
-		want := ofZed()
-		l.sync(&command.EraseUser{ID: "ann"}, "")
-		if got := ofZed(); !reflect.DeepEqual(got, want) || len(want) < 3 {
+		want := zedRows()
+		l.applyAsSCIMRequest(&command.EraseUser{ID: "ann"}, "")
+		if got := zedRows(); !reflect.DeepEqual(got, want) || len(want) < 3 {
 			t.Errorf("deleted %t: the rows of the next holder are %+v, want %+v", deleted, got, want)
 		}
-		if found := l.markers(); len(found) > 0 {
+		if found := l.findMarkers(); len(found) > 0 {
 			t.Errorf("deleted %t: the snapshot has %q", deleted, found)
 		}
 	}
 }
 
 // Identity providers keep sending the id of a manager who was erased long ago.
-func TestErasure_keepsWhyRequestsForOthersFailed(t *testing.T) {
+func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 	const (
 		reason  = `there is no attribute "nickname2"`
 		manager = `{"manager":{"displayName":"Marker Four","value":"ann"}}`
 	)
 	other := directory.SyncRow{Resource: "User", ID: userID(0), Name: "user.0@acme.example", Document: manager}
-	with := func(row directory.SyncRow, detail string) directory.SyncRow {
+	withDetail := func(row directory.SyncRow, detail string) directory.SyncRow {
 		row.Detail = detail
 		return row
 	}
@@ -259,9 +259,9 @@ func TestErasure_keepsWhyRequestsForOthersFailed(t *testing.T) {
 		row  directory.SyncRow
 		want string
 	}{
-		"a failed deactivation": {with(other, directory.NotDeactivated+reason), directory.NotDeactivated + reason},
+		"a failed deactivation": {withDetail(other, directory.NotDeactivated+reason), directory.NotDeactivated + reason},
 		"a failed deactivation that quotes the person": {
-			with(other, directory.NotDeactivated+`userName "marker4@acme.example" is taken`), directory.NotDeactivated + directory.Erased,
+			withDetail(other, directory.NotDeactivated+`userName "marker4@acme.example" is taken`), directory.NotDeactivated + directory.Erased,
 		},
 		"a new report": {directory.SyncRow{Resource: "User", Name: "new@acme.example", Document: manager, Detail: reason}, reason},
 		"a group":      {directory.SyncRow{Resource: "Group", ID: "group", Name: "Group", Document: manager, Detail: reason}, reason},
@@ -273,7 +273,7 @@ func TestErasure_keepsWhyRequestsForOthersFailed(t *testing.T) {
 			if !late {
 				l.logFailures(c.row)
 			}
-			l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
+			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 			if late {
 				l.logFailures(c.row)
 			}
@@ -282,18 +282,18 @@ func TestErasure_keepsWhyRequestsForOthersFailed(t *testing.T) {
 			if row.Name != c.row.Name || row.Detail != c.want {
 				t.Errorf("%s, late %t: name %q and detail %q, want %q and %q", name, late, row.Name, row.Detail, c.row.Name, c.want)
 			}
-			if found := l.markers(); len(found) > 0 {
+			if found := l.findMarkers(); len(found) > 0 {
 				t.Errorf("%s, late %t: the snapshot has %q", name, late, found)
 			}
 		}
 	}
 }
 
-func TestErasure_keepsTheRowsOfNamesakes(t *testing.T) {
+func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 	const name, reason = "John Smith", "title must be a string"
 	l := newLedgerAt(t, command.TenthLevel)
 	for _, id := range []directory.ResourceID{"first", "second"} {
-		l.sync(&command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: personFields(string(id)+"@acme.example", "", name)}, "")
+		l.applyAsSCIMRequest(&command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: personFields(string(id)+"@acme.example", "", name)}, "")
 	}
 	l.logFailures(directory.SyncRow{Resource: "User", Name: "third@acme.example", Detail: reason, Document: `{"displayName":"` + name + `"}`})
 	second := l.syncLog()[1]
@@ -323,15 +323,15 @@ func TestErasure_doesNotDependOnTheIndexOfTheSyncLog(t *testing.T) {
 	if result := l.send(erase)[0]; result.Error == nil || result.Error.Kind != directory.KindForbidden {
 		t.Fatalf("erasing an owner: %v", result.Error)
 	}
-	if err := errors.Join(view.Check(), l.fsm.View().Check()); err != nil || !reflect.DeepEqual(l.syncLog(), traces) || l.fsm.View().Erased("acme", "ann") {
+	if err := errors.Join(view.Check(), l.fsm.View().Check()); err != nil || !reflect.DeepEqual(l.syncLog(), traces) || l.fsm.View().IsErased("acme", "ann") {
 		t.Fatalf("an erasure that did not happen has left changes: %v", err)
 	}
 
 	restarted := *l
-	restarted.fsm = reborn(t, l.fsm)
+	restarted.fsm = cloneViaSnapshot(t, l.fsm)
 	for _, l := range []*ledger{l, &restarted} {
-		l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
-		if found := l.markers(); len(found) > 0 {
+		l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
+		if found := l.findMarkers(); len(found) > 0 {
 			t.Errorf("the snapshot has %q", found)
 		}
 	}
@@ -340,7 +340,7 @@ func TestErasure_doesNotDependOnTheIndexOfTheSyncLog(t *testing.T) {
 	}
 }
 
-func TestErasure_ofAnInvitation(t *testing.T) {
+func TestErasure_coversExpiredInvitations(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	invite := func(id directory.ResourceID, address string) {
 		l.do("acme", &command.CreateUser{
@@ -350,16 +350,16 @@ func TestErasure_ofAnInvitation(t *testing.T) {
 	}
 	invite("expires", "marker@acme.example")
 	invite("yields", "bob@acme.example")
-	l.sync(&command.CreateUser{ID: "bob", Source: directory.SourceSCIM, UserFields: personFields("bob@acme.example", "", "Bob")}, "")
+	l.applyAsSCIMRequest(&command.CreateUser{ID: "bob", Source: directory.SourceSCIM, UserFields: personFields("bob@acme.example", "", "Bob")}, "")
 	l.now += oneDay
 	l.do("", &command.AckMessages{})
-	if found := l.markers(); len(found) > 0 {
+	if found := l.findMarkers(); len(found) > 0 {
 		t.Errorf("the snapshot has %q", found)
 	}
 	if refusals := slices.Collect(l.organization("acme").Refusals()); len(refusals) != 1 {
 		t.Errorf("the refusals are %+v, want that of the person whom the identity provider took over", refusals)
 	}
-	if l.fsm.View().ErasedIdentity("acme", "", "", "marker@acme.example", "bob@acme.example") {
+	if l.fsm.View().IsErasedIdentity("acme", "", "", "marker@acme.example", "bob@acme.example") {
 		t.Error("somebody whose invitation ended cannot be imported")
 	}
 }
@@ -369,37 +369,37 @@ func TestErasure_findsAddressesFromBeforeTheUpgrade(t *testing.T) {
 	l.do("acme", &command.CreateUser{ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker")})
 	l.do("acme", &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
 	for _, address := range []string{"Marker2@acme.example", "marker3@acme.example"} {
-		l.sync(&command.ReplaceUser{ID: "ann", UserFields: personFields(address, "", "Marker")}, "")
+		l.applyAsSCIMRequest(&command.ReplaceUser{ID: "ann", UserFields: personFields(address, "", "Marker")}, "")
 		l.logRefusal(directory.Fold(address), l.now)
 	}
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
-	l.sync(&command.DeleteUser{ID: "ann", Erase: true}, "")
-	if found := l.markers(); len(found) > 0 {
+	l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
+	if found := l.findMarkers(); len(found) > 0 {
 		t.Errorf("the snapshot has %q", found)
 	}
 }
 
 // Stored data opens whole, so the upgrade removes nothing that an earlier erasure has left.
-func TestErasure_beforeTheUpgradeKeepsItsRows(t *testing.T) {
+func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 	l := newLedgerAt(t, command.NinthLevel)
-	l.sync(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker1@acme.example", "marker", "Marker")}, "")
-	l.noted(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncErase})
+	l.applyAsSCIMRequest(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker1@acme.example", "marker", "Marker")}, "")
+	l.applyWithNote(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncErase})
 	before := slices.Collect(l.organization("acme").SyncLog())
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
-	if after := slices.Collect(l.organization("acme").SyncLog()); len(l.markers()) == 0 || !reflect.DeepEqual(before, after) {
+	if after := slices.Collect(l.organization("acme").SyncLog()); len(l.findMarkers()) == 0 || !reflect.DeepEqual(before, after) {
 		t.Error("the upgrade has changed the sync log")
 	}
-	if !l.fsm.View().Erased("acme", "ann") {
+	if !l.fsm.View().IsErased("acme", "ann") {
 		t.Error("the erasure is forgotten")
 	}
 }
 
 // Before level 10, the id of a person who was erased in a test copy counted for the original, too.
-func TestErasure_inAnEarlierTestCopyDoesNotCount(t *testing.T) {
+func TestErasure_inEarlierTestCopyDoesNotAffectOriginal(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
 		l := newLedgerAt(t, command.NinthLevel)
 		var archive bytes.Buffer
-		if err := l.fsm.View().Archive(&archive, l.organization("acme"), state.Whole); err != nil {
+		if err := l.fsm.View().Archive(&archive, l.organization("acme"), state.FullScope); err != nil {
 			t.Fatal(err)
 		}
 		l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true})
@@ -409,22 +409,22 @@ func TestErasure_inAnEarlierTestCopyDoesNotCount(t *testing.T) {
 		l.do("acme", &command.StagePart{ID: part, Content: archive.String()})
 		l.do("acme", &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{part}})
 		l.do("", &command.RaiseLevel{Level: command.TenthLevel})
-		if l.fsm.View().Erased("acme", userID(0)) {
+		if l.fsm.View().IsErased("acme", userID(0)) {
 			t.Errorf("arrived at level %d: the real person counts as erased", level)
 		}
 	}
 }
 
 // The index of the sync log follows rows that lose their texts or age out.
-func TestErasure_afterTheSyncLogHasTurnedOver(t *testing.T) {
+func TestErasure_worksAfterSyncLogRowsExpire(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	for round := range 3 {
 		for i := range 40 {
 			l.logFailures(directory.SyncRow{Resource: "User", ID: userID(0), Document: fmt.Sprintf(`{"title":"%d %7000d"}`, round, i)})
 		}
-		l.sync(&command.CreateUser{ID: userID(5 + round), Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "")}, "")
-		l.sync(&command.DeleteUser{ID: userID(5 + round), Erase: true}, "")
-		if found := l.markers(); len(found) > 0 {
+		l.applyAsSCIMRequest(&command.CreateUser{ID: userID(5 + round), Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "")}, "")
+		l.applyAsSCIMRequest(&command.DeleteUser{ID: userID(5 + round), Erase: true}, "")
+		if found := l.findMarkers(); len(found) > 0 {
 			t.Errorf("round %d: the snapshot has %q", round, found)
 		}
 		l.now += 20 * oneDay
@@ -434,24 +434,24 @@ func TestErasure_afterTheSyncLogHasTurnedOver(t *testing.T) {
 func TestFormerNames_bounded(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	for i := range directory.MaxFormerNames + 2 {
-		next := fields(0, true)
+		next := testUserFields(0, true)
 		next.Emails = []string{fmt.Sprintf("former-%d@acme.example", i)}
 		c := l.command("acme", &command.ReplaceUser{ID: userID(0), UserFields: next})
 		c.Actor = "token:1"
 		l.send(c)
 	}
 	l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true})
-	if view := l.fsm.View(); view.ErasedIdentity("acme", "", "", "former-0@acme.example") || !view.ErasedIdentity("acme", "", "", "former-1@acme.example") {
+	if view := l.fsm.View(); view.IsErasedIdentity("acme", "", "", "former-0@acme.example") || !view.IsErasedIdentity("acme", "", "", "former-1@acme.example") {
 		t.Error("not exactly the oldest name was dropped")
 	}
 }
 
-func TestRetry_ofARefusalOmitsItsValues(t *testing.T) {
+func TestRetry_omitsValuesFromRememberedError(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
-	c := l.command("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: fields(0, true)})
-	first, again := l.send(c)[0], l.send(c)[0]
-	if first.Error.Detail != `userName "user.0@acme.example" is taken by user user-0` || again.Error.Detail != `userName "…" is taken by user user-0` ||
-		again.Seq != first.Seq || again.Error.Kind != first.Error.Kind || again.Error.Field != first.Error.Field {
-		t.Errorf("first %+v, again %+v", first.Error, again.Error)
+	c := l.command("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: testUserFields(0, true)})
+	first, retry := l.send(c)[0], l.send(c)[0]
+	if first.Error.Detail != `userName "user.0@acme.example" is taken by user user-0` || retry.Error.Detail != `userName "…" is taken by user user-0` ||
+		retry.Seq != first.Seq || retry.Error.Kind != first.Error.Kind || retry.Error.Field != first.Error.Field {
+		t.Errorf("first %+v, again %+v", first.Error, retry.Error)
 	}
 }

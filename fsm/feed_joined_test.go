@@ -22,16 +22,16 @@ func (l *ledger) eventsAfter(after directory.EventPosition) (list []string) {
 }
 
 // Who comes into a group is told of all that follows, whether or not anybody had to be derived for that.
-func TestFeed_joining(t *testing.T) {
+func TestFeed_reportsEffectsOfJoiningAGroup(t *testing.T) {
 	type steps = []command.Payload
-	add := func(fields *command.GroupFields, who ...int) *command.UpdateGroup {
+	add := func(fields *command.GroupFields, users ...int) *command.UpdateGroup {
 		update := &command.UpdateGroup{ID: "staff", Mode: command.MembersDelta, Fields: fields}
-		for _, i := range who {
+		for _, i := range users {
 			update.Add = append(update.Add, userID(i))
 		}
 		return update
 	}
-	named := func(name string) *command.GroupFields {
+	groupFields := func(name string) *command.GroupFields {
 		return &command.GroupFields{DisplayName: name, DisplayNameKey: name}
 	}
 	filter := func(names ...string) *command.PutAccess {
@@ -44,10 +44,10 @@ func TestFeed_joining(t *testing.T) {
 		want   []string
 	}{
 		"a place in its team": {nil, add(nil, 2, 3), []string{"group.member.added Staff [3 4]", "team.member.added Staff member[3 4]"}},
-		"renamed into a team": {steps{filter("crew")}, add(named("crew"), 2), []string{
+		"renamed into a team": {steps{filter("crew")}, add(groupFields("crew"), 2), []string{
 			"team.created crew []", "group.member.added crew [3]", "team.member.added crew member[1 2 3]",
 		}},
-		"renamed out of its team": {steps{filter("staff")}, add(named("crew"), 2), []string{
+		"renamed out of its team": {steps{filter("staff")}, add(groupFields("crew"), 2), []string{
 			"group.member.added crew [3]", "team.member.removed Staff [1 2]", "team.deleted Staff []",
 		}},
 		"one is there already": {nil, add(nil, 1, 2), []string{"group.member.added Staff [3]", "team.member.added Staff member[3]"}},
@@ -65,13 +65,13 @@ func TestFeed_joining(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t)
 			l.do("", &command.RaiseLevel{Level: command.MaxLevel})
-			l.acme(4)
-			l.provider(staff("staff", 2))
+			l.withAcme(4)
+			l.doAsProvider(createStaffGroup("staff", 2))
 			for _, p := range c.before {
 				l.do("acme", p)
 			}
 			newest := directory.EventPosition{Seq: l.fsm.View().Seq(), Ordinal: 1 << 31}
-			l.provider(c.update)
+			l.doAsProvider(c.update)
 			if got := l.eventsAfter(newest); !slices.Equal(got, c.want) {
 				t.Errorf("the feed tells\n%q, want\n%q", got, c.want)
 			}

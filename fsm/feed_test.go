@@ -15,34 +15,34 @@ import (
 
 // mirror is what an application knows of a region that reads its feed and nothing else. It believes every event.
 type mirror struct {
-	at      directory.EventPosition
-	people  map[string]string // "organization person": record and roles
-	groups  map[string]string
-	members map[string]string // "organization group person"
-	teams   map[string]string
-	places  map[string]string // "organization team person": the role
+	at        directory.EventPosition
+	users     map[string]string // "organization person": record and roles
+	groups    map[string]string
+	members   map[string]string // "organization group person"
+	teams     map[string]string
+	teamRoles map[string]string // "organization team person": the role
 
 	connections map[string]string
 }
 
 func newMirror() *mirror {
 	return &mirror{
-		people: map[string]string{}, groups: map[string]string{}, members: map[string]string{}, teams: map[string]string{}, places: map[string]string{},
+		users: map[string]string{}, groups: map[string]string{}, members: map[string]string{}, teams: map[string]string{}, teamRoles: map[string]string{},
 		connections: map[string]string{},
 	}
 }
 
-// follow applies all events that are new in a view.
-func (m *mirror) follow(t *testing.T, v *state.View) {
+// catchUp applies all events that are new in a view.
+func (m *mirror) catchUp(t *testing.T, v *state.View) {
 	t.Helper()
 	for row := range v.Events(m.at) {
-		for i := range uint32(row.Events()) {
+		for i := range uint32(row.EventCount()) {
 			at := directory.EventPosition{Seq: row.Seq, Ordinal: row.Ordinal + i}
 			if !m.at.Before(at) {
 				continue
 			}
 			m.at = at
-			who := ""
+			memberID := ""
 			if len(row.People) > 0 {
 				o, ok := v.Organization(row.Organization)
 				id, known := directory.ResourceID(""), false
@@ -52,73 +52,73 @@ func (m *mirror) follow(t *testing.T, v *state.View) {
 				if ok && !known {
 					t.Fatalf("%s at %+v is about number %d, who is nobody", row.Kind, at, row.People[i])
 				}
-				who = string(id)
+				memberID = string(id)
 			}
-			m.apply(row, who)
+			m.apply(row, memberID)
 		}
 	}
 }
 
-func (m *mirror) apply(row *directory.EventRow, who string) {
+func (m *mirror) apply(row *directory.EventRow, memberID string) {
 	organization, id := string(row.Organization)+" ", string(row.ID)
 	switch row.Kind {
 	case directory.UserCreated, directory.UserRestored, directory.UserUpdated, directory.UserActivated, directory.UserDeactivated:
-		roles := m.people[organization+id]
+		roles := m.users[organization+id]
 		if _, after, known := strings.Cut(roles, " | "); known {
 			roles = after
 		}
-		m.people[organization+id] = "erased | " + roles
+		m.users[organization+id] = "erased | " + roles
 		if row.User != nil {
-			m.people[organization+id] = recordOf(row.User, row.Phone) + row.Reference + " | " + roles
+			m.users[organization+id] = formatMirrorUser(row.User, row.Phone) + row.Reference + " | " + roles
 		}
 	case directory.UserDeleted, directory.UserErased:
-		delete(m.people, organization+id)
+		delete(m.users, organization+id)
 	case directory.RoleChanged:
-		record, _, _ := strings.Cut(m.people[organization+who], " | ")
-		m.people[organization+who] = record + " | " + rolesOf(row.Role, row.Roles)
+		record, _, _ := strings.Cut(m.users[organization+memberID], " | ")
+		m.users[organization+memberID] = record + " | " + formatMirrorRoles(row.Role, row.Roles)
 	case directory.GroupCreated, directory.GroupUpdated:
 		m.groups[organization+id] = row.Name
 	case directory.GroupDeleted:
 		delete(m.groups, organization+id)
 	case directory.GroupMemberAdded:
-		m.members[organization+id+" "+who] = ""
+		m.members[organization+id+" "+memberID] = ""
 	case directory.GroupMemberRemoved:
-		delete(m.members, organization+id+" "+who)
+		delete(m.members, organization+id+" "+memberID)
 	case directory.TeamCreated, directory.TeamUpdated:
 		m.teams[organization+id] = row.Name + row.Reference
 	case directory.TeamDeleted:
 		delete(m.teams, organization+id)
 	case directory.TeamMemberAdded, directory.TeamMemberChanged:
-		m.places[organization+id+" "+who] = string(row.Role)
+		m.teamRoles[organization+id+" "+memberID] = string(row.Role)
 	case directory.TeamMemberRemoved:
-		delete(m.places, organization+id+" "+who)
+		delete(m.teamRoles, organization+id+" "+memberID)
 	case directory.ConnectionCreated, directory.ConnectionUpdated:
 		m.connections[organization+id] = fmt.Sprint(row.Name, " ", !row.Suspended)
 	case directory.ConnectionDeleted:
 		delete(m.connections, organization+id)
 	case directory.OrganizationDeleted:
-		for _, of := range []map[string]string{m.people, m.groups, m.members, m.teams, m.places, m.connections} {
-			maps.DeleteFunc(of, func(key, _ string) bool { return strings.HasPrefix(key, organization) })
+		for _, records := range []map[string]string{m.users, m.groups, m.members, m.teams, m.teamRoles, m.connections} {
+			maps.DeleteFunc(records, func(key, _ string) bool { return strings.HasPrefix(key, organization) })
 		}
 	}
 }
 
-func recordOf(u *directory.User, phone *directory.Phone) string {
+func formatMirrorUser(u *directory.User, phone *directory.Phone) string {
 	if phone == nil {
 		phone = new(directory.Phone)
 	}
 	return fmt.Sprint(u.UserName, " ", u.Active, " ", u.Version, " ", phone.Own, phone.Confirmed)
 }
 
-func rolesOf(role directory.RoleID, more []directory.RoleID) string {
+func formatMirrorRoles(role directory.RoleID, more []directory.RoleID) string {
 	if role == "" {
 		return ""
 	}
 	return fmt.Sprint(role, more)
 }
 
-// snapshotOfView is what the mirror should hold.
-func snapshotOfView(v *state.View) *mirror {
+// mirrorFromView is what the mirror should hold.
+func mirrorFromView(v *state.View) *mirror {
 	m := newMirror()
 	for o := range v.Organizations() {
 		organization := string(o.Record().ID) + " "
@@ -132,39 +132,39 @@ func snapshotOfView(v *state.View) *mirror {
 				m.members[organization+string(group.ID)+" "+string(id)] = ""
 			}
 		}
-		for group := range o.LeadingGroupsFromName("") { // also deleted ones through which somebody is led
-			if team, made := o.Rules().TeamOf(group); made {
-				m.teams[organization+string(team)] = group.DisplayName + o.ReferenceID(directory.OfTeam, string(team))
+		for group := range o.EffectiveGroupsFromName("") { // also deleted ones through which somebody is led
+			if team, ok := o.Rules().TeamOf(group); ok {
+				m.teams[organization+string(team)] = group.DisplayName + o.ReferenceID(directory.ReferenceTeam, string(team))
 			}
 		}
-		for team := range o.KeptTeamsFromName("") {
-			if _, made := m.teams[organization+string(team.ID)]; !made {
-				m.teams[organization+string(team.ID)] = team.Name + o.ReferenceID(directory.OfTeam, string(team.ID))
+		for team := range o.StoredTeamsFromName("") {
+			if _, fromGroup := m.teams[organization+string(team.ID)]; !fromGroup {
+				m.teams[organization+string(team.ID)] = team.Name + o.ReferenceID(directory.ReferenceTeam, string(team.ID))
 			}
 		}
 		for user := range o.AllUsers() {
 			access := o.Access(user, 0) // what has ended counts until it is swept
-			m.people[organization+string(user.ID)] = recordOf(user, o.Phone(user.Number)) + o.ReferenceID(directory.OfUser, string(user.ID)) +
-				" | " + rolesOf(access.Role, access.Roles)
+			m.users[organization+string(user.ID)] = formatMirrorUser(user, o.Phone(user.Number)) + o.ReferenceID(directory.ReferenceUser, string(user.ID)) +
+				" | " + formatMirrorRoles(access.Role, access.Roles)
 			for _, team := range access.Teams {
-				m.places[organization+string(team.ID)+" "+string(user.ID)] = string(team.Role)
+				m.teamRoles[organization+string(team.ID)+" "+string(user.ID)] = string(team.Role)
 			}
 		}
 	}
 	return m
 }
 
-func (m *mirror) differs(want *mirror) string {
-	for i, pair := range [][2]map[string]string{{m.people, want.people}, {m.groups, want.groups}, {m.members, want.members}, {m.teams, want.teams}, {m.places, want.places}, {m.connections, want.connections}} {
-		what := [...]string{"person", "group", "member", "team", "place", "connection"}[i]
+func (m *mirror) diff(want *mirror) string {
+	for i, pair := range [][2]map[string]string{{m.users, want.users}, {m.groups, want.groups}, {m.members, want.members}, {m.teams, want.teams}, {m.teamRoles, want.teamRoles}, {m.connections, want.connections}} {
+		kind := [...]string{"person", "group", "member", "team", "place", "connection"}[i]
 		for _, key := range slices.Sorted(maps.Keys(pair[1])) {
-			if got, there := pair[0][key]; !there || got != pair[1][key] {
-				return fmt.Sprintf("%s %q is %q (there: %v), want %q", what, key, got, there, pair[1][key])
+			if got, ok := pair[0][key]; !ok || got != pair[1][key] {
+				return fmt.Sprintf("%s %q is %q (there: %v), want %q", kind, key, got, ok, pair[1][key])
 			}
 		}
 		for _, key := range slices.Sorted(maps.Keys(pair[0])) {
-			if _, there := pair[1][key]; !there {
-				return fmt.Sprintf("%s %q is there and should not be", what, key)
+			if _, ok := pair[1][key]; !ok {
+				return fmt.Sprintf("%s %q is there and should not be", kind, key)
 			}
 		}
 	}
@@ -172,10 +172,10 @@ func (m *mirror) differs(want *mirror) string {
 }
 
 // A consumer that believes the feed knows at every moment what the region knows, also when snapshots are restored in between.
-func TestFeed_isTheState(t *testing.T) {
+func TestFeed_reproducesState(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			f, w, m := newFSM(t), newWorld(seed), newMirror()
+			f, w, m := newFSM(t), newGenerator(seed), newMirror()
 			w.level = []uint64{command.FifthLevel, command.MaxLevel}[seed%2]
 			for i := range 400 {
 				data, commands := w.entry(f.View())
@@ -184,20 +184,20 @@ func TestFeed_isTheState(t *testing.T) {
 					continue
 				}
 				if m.at.Seq == 0 { // a snapshot to start from
-					m = snapshotOfView(f.View())
+					m = mirrorFromView(f.View())
 					m.at = directory.EventPosition{Seq: f.View().Seq(), Ordinal: 1 << 31}
 					continue
 				}
 				if w.IntN(40) == 0 {
-					f = reborn(t, f)
+					f = cloneViaSnapshot(t, f)
 				}
-				m.follow(t, f.View())
-				if differs := m.differs(snapshotOfView(f.View())); differs != "" {
+				m.catchUp(t, f.View())
+				if diff := m.diff(mirrorFromView(f.View())); diff != "" {
 					var kinds []string
 					for _, c := range commands {
 						kinds = append(kinds, c.Payload.Kind().String())
 					}
-					t.Fatalf("after entry %d (%s): %s", i, strings.Join(kinds, ", "), differs)
+					t.Fatalf("after entry %d (%s): %s", i, strings.Join(kinds, ", "), diff)
 				}
 				if err := f.View().Check(); err != nil {
 					t.Fatalf("after entry %d: %v", i, err)
@@ -207,54 +207,54 @@ func TestFeed_isTheState(t *testing.T) {
 	}
 }
 
-func TestFeed_reportsTheTeamOfADeletedGroupWhenRulesChange(t *testing.T) {
+func TestFeed_reportsTeamOfDeletedGroupWhenMappingsChange(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
-	l.acme(2)
-	l.provider(staff("staff", 2))
-	l.provider(&command.DeleteGroup{ID: "staff"})
+	l.withAcme(2)
+	l.doAsProvider(createStaffGroup("staff", 2))
+	l.doAsProvider(&command.DeleteGroup{ID: "staff"})
 	loss, _ := newestLoss(l.organization("acme"))
 	l.do("acme", &command.RestoreLoss{Loss: loss.Seq, Users: []directory.ResourceID{userID(0)}})
 	m := newMirror()
 	for _, mode := range []directory.AccessMode{directory.AccessManual, directory.AccessAuto} {
 		l.do("acme", &command.PutAccess{ExpectVersion: l.organization("acme").Rules().Settings().Version, Settings: directory.AccessSettings{Mode: mode}})
-		m.follow(t, l.fsm.View())
-		if differs := m.differs(snapshotOfView(l.fsm.View())); differs != "" {
-			t.Errorf("in mode %v: %s", mode, differs)
+		m.catchUp(t, l.fsm.View())
+		if diff := m.diff(mirrorFromView(l.fsm.View())); diff != "" {
+			t.Errorf("in mode %v: %s", mode, diff)
 		}
 	}
 }
 
 // What random histories seldom come to: places that an owner gives back and takes again, a group that takes another one's place, telephone
 // numbers, and people who are erased.
-func TestFeed_isTheState_seldom(t *testing.T) {
+func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
 	m := newMirror()
-	l.acme(3)
-	l.provider(staff("staff", 3))
-	l.remove(1)
+	l.withAcme(3)
+	l.doAsProvider(createStaffGroup("staff", 3))
+	l.removeFromStaff(1)
 	loss, _ := newestLoss(l.organization("acme"))
 	lost := loss.Seq
-	l.phonePolicy(directory.PhonePolicy{MayChange: true})
+	l.setPhonePolicy(directory.PhonePolicy{MayChange: true})
 	people := []directory.ResourceID{userID(1)}
 	for _, p := range []command.Payload{
 		&command.RestoreLoss{Loss: lost, Users: people},
 		&command.DeleteGroup{ID: "staff"}, &command.EndRestored{Loss: lost, Users: people},
-		&command.RestoreLoss{Loss: lost, Users: people}, staff("staff-2", 1), &command.EndRestored{Loss: lost, Users: people},
+		&command.RestoreLoss{Loss: lost, Users: people}, createStaffGroup("staff-2", 1), &command.EndRestored{Loss: lost, Users: people},
 		&command.PutPhone{User: userID(0), Number: ownPhone}, &command.PutPhone{User: userID(0)},
 		&command.DeleteUser{ID: userID(2)}, &command.EraseUser{ID: userID(2)},
 	} {
-		l.provider(p)
-		m.follow(t, l.fsm.View())
-		if differs := m.differs(snapshotOfView(l.fsm.View())); differs != "" {
-			t.Errorf("after %s: %s", p.Kind(), differs)
+		l.doAsProvider(p)
+		m.catchUp(t, l.fsm.View())
+		if diff := m.diff(mirrorFromView(l.fsm.View())); diff != "" {
+			t.Errorf("after %s: %s", p.Kind(), diff)
 		}
 	}
-	told := m.at
+	before := m.at
 	l.do("acme", &command.PutPhone{User: userID(0), Number: ownPhone})
-	m.follow(t, l.fsm.View())
-	if l.phonePolicy(directory.PhonePolicy{}); !told.Before(m.at) {
+	m.catchUp(t, l.fsm.View())
+	if l.setPhonePolicy(directory.PhonePolicy{}); !before.Before(m.at) {
 		t.Error("nobody hears of a telephone number")
 	}
 	updated := 0
@@ -274,9 +274,9 @@ func TestFeed_isTheState_seldom(t *testing.T) {
 }
 
 // A snapshot for applications needs nothing of what the writer notes: a node that has just started gives the same.
-func TestFeed_snapshotAfterRestart(t *testing.T) {
-	f, _ := lived(t, 0, 100)
-	for restarted := range reborn(t, f).View().Organizations() {
+func TestFeed_snapshotIsSameAfterRestart(t *testing.T) {
+	f, _ := newRandomRegion(t, 0, 100)
+	for restarted := range cloneViaSnapshot(t, f).View().Organizations() {
 		o, _ := f.View().Organization(restarted.Record().ID)
 		if got, want := feed.Snapshot(restarted, 0), feed.Snapshot(o, 0); len(got) != len(want) || len(got) == 0 {
 			t.Errorf("%d rows after a restart, %d before", len(got), len(want))

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func TestFounded(t *testing.T) {
+func TestFounded_isSetOnlyForNewLedgers(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.NinthLevel})
 	founded := l.fsm.View().Founded()
@@ -22,7 +22,7 @@ func TestFounded(t *testing.T) {
 	if err := l.fsm.View().Snapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	restored, err := state.Restore(&snapshot, home, command.MaxLevel)
+	restored, err := state.Restore(&snapshot, testIdentity, command.MaxLevel)
 	if err != nil {
 		t.Fatal(err)
 	}

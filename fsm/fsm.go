@@ -25,9 +25,9 @@ type FSM struct {
 	state  *state.State
 	halted error // why nothing more is applied
 
-	view    atomic.Pointer[state.View]
-	index   atomic.Uint64 // raft index applied and published
-	restore atomic.Uint64 // how many snapshots were restored
+	view     atomic.Pointer[state.View]
+	index    atomic.Uint64 // raft index applied and published
+	restores atomic.Uint64 // how many snapshots were restored
 
 	mu      sync.Mutex
 	applied chan struct{} // closed and replaced at each publication
@@ -49,7 +49,7 @@ func (f *FSM) View() *state.View { return f.view.Load() }
 func (f *FSM) Index() uint64 { return f.index.Load() }
 
 // Restores counts the snapshots restored since start.
-func (f *FSM) Restores() uint64 { return f.restore.Load() }
+func (f *FSM) Restores() uint64 { return f.restores.Load() }
 
 // WaitSeq returns once the command with this seq is applied and published, or when ctx ends.
 func (f *FSM) WaitSeq(ctx context.Context, seq uint64) error {
@@ -91,10 +91,10 @@ func (f *FSM) Apply(log *raft.Log) any { return f.ApplyBatch([]*raft.Log{log})[0
 // ApplyBatch implements raft.BatchingFSM: it applies the entries in order and publishes one view for all of them. The
 // answer to each entry is an Applied.
 func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
-	answers := make([]any, len(logs))
+	responses := make([]any, len(logs))
 	for i, log := range logs {
 		if f.halted != nil {
-			answers[i] = Applied{Err: f.halted}
+			responses[i] = Applied{Err: f.halted}
 			continue
 		}
 		if log.Type != raft.LogCommand {
@@ -105,13 +105,13 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 			f.halted = fmt.Errorf("apply entry %d: %w", log.Index, err)
 			f.halt(f.halted)
 		}
-		answers[i] = Applied{Results: results, Checksum: f.state.Checksum(), Err: f.halted}
+		responses[i] = Applied{Results: results, Checksum: f.state.Checksum(), Err: f.halted}
 	}
 	// What was applied before a halt is not published: the node is going down.
 	if len(logs) > 0 && f.halted == nil {
 		f.publish(logs[len(logs)-1].Index)
 	}
-	return answers
+	return responses
 }
 
 // ErrForeign is an entry of another region or cluster.
@@ -119,8 +119,8 @@ var ErrForeign = errors.New("entry belongs to another region or cluster")
 
 func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 	defer func() {
-		if fault := recover(); fault != nil {
-			err = fmt.Errorf("fault while applying: %v", fault)
+		if r := recover(); r != nil {
+			err = fmt.Errorf("fault while applying: %v", r)
 		}
 	}()
 	if len(data) == 0 && f.state.Level() >= command.NinthLevel {
@@ -135,7 +135,7 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 			ErrForeign, got.Region, got.Cluster, f.identity.Region, f.identity.Cluster)
 	}
 	f.state.Begin(entry.At)
-	feed.TellSwept(f.state)
+	feed.EmitExpired(f.state)
 	results = make([]command.Result, len(entry.Commands))
 	for i := range entry.Commands {
 		if results[i], err = f.applyCommand(&entry.Commands[i]); err != nil {
@@ -181,7 +181,7 @@ func (f *FSM) Restore(in io.ReadCloser) error {
 		return errors.Join(err, in.Close())
 	}
 	f.state = restored
-	f.restore.Add(1)
+	f.restores.Add(1)
 	f.publish(f.index.Load())
 	return in.Close()
 }

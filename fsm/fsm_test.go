@@ -17,27 +17,27 @@ import (
 	"domicile/fsm/state"
 )
 
-func TestTable_hasEveryKind(t *testing.T) {
+func TestHandlers_coverEveryKind(t *testing.T) {
 	for _, kind := range command.Kinds() {
-		if table[kind] == nil {
+		if handlers[kind] == nil {
 			t.Errorf("kind %s has no apply function", kind)
 		}
 	}
-	if len(table) != len(command.Kinds()) {
-		t.Errorf("%d apply functions for %d kinds", len(table), len(command.Kinds()))
+	if len(handlers) != len(command.Kinds()) {
+		t.Errorf("%d apply functions for %d kinds", len(handlers), len(command.Kinds()))
 	}
 }
 
 // A request that comes twice is applied once and answered the same, on the node that applied it and on one restored since.
-func TestRetry(t *testing.T) {
-	l := newLedger(t).acme(1)
+func TestRetry_returnsFirstResult(t *testing.T) {
+	l := newLedger(t).withAcme(1)
 	first := l.command("acme", createUserCommand(1))
-	refused := l.command("acme", createUserCommand(0))
-	want := l.send(first, refused)
+	rejected := l.command("acme", createUserCommand(0))
+	want := l.send(first, rejected)
 	seq := l.fsm.View().Seq()
 	check := func(when string) {
 		t.Helper()
-		if got := l.send(first, refused); !sameResults(got, want) {
+		if got := l.send(first, rejected); !sameResults(got, want) {
 			t.Errorf("%s: results %+v, want %+v", when, got, want)
 		}
 		if l.fsm.View().Seq() != seq {
@@ -45,12 +45,12 @@ func TestRetry(t *testing.T) {
 		}
 	}
 	check("at once")
-	l.fsm = reborn(t, l.fsm)
+	l.fsm = cloneViaSnapshot(t, l.fsm)
 	check("after a restore")
 	l.now = first.Deadline
 	check("at the deadline")
 	l.now++
-	for i, r := range l.send(first, refused) {
+	for i, r := range l.send(first, rejected) {
 		if r.Error == nil || r.Error.Kind != directory.KindExpired {
 			t.Errorf("after the deadline: result %d is %+v, want expired", i, r)
 		}
@@ -61,8 +61,8 @@ func TestRetry(t *testing.T) {
 }
 
 // Twice in one entry is the case of a leader that batches a retry with its first try.
-func TestRetry_inOneEntry(t *testing.T) {
-	l := newLedger(t).acme(0)
+func TestRetry_inSameEntryIsAppliedOnce(t *testing.T) {
+	l := newLedger(t).withAcme(0)
 	c := l.command("acme", createUserCommand(0))
 	results := l.send(c, c)
 	if results[0].Error != nil || !sameResults(results[:1], results[1:]) {
@@ -70,8 +70,8 @@ func TestRetry_inOneEntry(t *testing.T) {
 	}
 }
 
-func TestDeadline(t *testing.T) {
-	l := newLedger(t).acme(0)
+func TestDeadline_isRejectedIfPastOrTooFarAhead(t *testing.T) {
+	l := newLedger(t).withAcme(0)
 	for name, deadline := range map[string]directory.Time{"past": l.now - 1, "too far": l.now + maxDeadline + 1} {
 		c := l.command("acme", createUserCommand(0))
 		c.Deadline = deadline
@@ -79,7 +79,7 @@ func TestDeadline(t *testing.T) {
 		if r.Error == nil || r.Error.Kind != directory.KindExpired {
 			t.Errorf("%s: result %+v, want expired", name, r)
 		}
-		if _, remembered := l.fsm.state.Remembered(c.RequestID); remembered {
+		if _, remembered := l.fsm.state.RememberedResult(c.RequestID); remembered {
 			t.Errorf("%s: the refusal is remembered", name)
 		}
 		c.Deadline = l.now
@@ -93,17 +93,17 @@ func TestDeadline(t *testing.T) {
 }
 
 // The stamp never goes back, whatever a new leader's clock says.
-func TestStamp_isMonotonic(t *testing.T) {
-	l := newLedger(t).acme(0)
+func TestTimestamp_isMonotonic(t *testing.T) {
+	l := newLedger(t).withAcme(0)
 	l.now -= 5_000_000
 	r := l.do("acme", createUserCommand(0))
-	if r.Created != dawn || l.fsm.View().At() != dawn {
-		t.Errorf("created at %d by a view of %d, want %d", r.Created, l.fsm.View().At(), dawn)
+	if r.Created != testEpoch || l.fsm.View().At() != testEpoch {
+		t.Errorf("created at %d by a view of %d, want %d", r.Created, l.fsm.View().At(), testEpoch)
 	}
 }
 
-func TestHalt(t *testing.T) {
-	l := newLedger(t).acme(0)
+func TestApplyBatch_haltsOnInvalidEntry(t *testing.T) {
+	l := newLedger(t).withAcme(0)
 	good := l.command("acme", createUserCommand(0))
 	foreign := func(region, cluster string) []byte {
 		e := command.Entry{Region: region, Cluster: cluster, At: l.now, Commands: [][]byte{good.Encode()}}
@@ -112,34 +112,34 @@ func TestHalt(t *testing.T) {
 	unknown := good.Encode()
 	unknown[0] = 127
 	level := l.command("", &command.RaiseLevel{Level: command.MaxLevel + 1})
-	entry := command.Entry{Region: home.Region, Cluster: home.Cluster, At: l.now, Commands: [][]byte{unknown}}
+	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: l.now, Commands: [][]byte{unknown}}
 	for name, c := range map[string]struct {
 		data []byte
 		want string
 	}{
-		"other region":  {foreign("us", home.Cluster), "another region"},
-		"other cluster": {foreign(home.Region, "cluster-2"), "another region or cluster"},
+		"other region":  {foreign("us", testIdentity.Cluster), "another region"},
+		"other cluster": {foreign(testIdentity.Region, "cluster-2"), "another region or cluster"},
 		"unknown kind":  {entry.Encode(), "kind 127 is unknown"},
 		"newer level":   {l.encode(level), "run a newer release"},
 		"no entry":      {[]byte("\x07"), "malformed"},
 		"empty":         {nil, "malformed"},
 	} {
-		t.Run(name, func(t *testing.T) { haltsAt(t, reborn(t, l.fsm), l.encode(good), c.data, c.want) })
+		t.Run(name, func(t *testing.T) { assertHalts(t, cloneViaSnapshot(t, l.fsm), l.encode(good), c.data, c.want) })
 	}
 }
 
-// haltsAt feeds a batch of good, bad, good and wants the memory to stop at bad, for good.
-func haltsAt(t *testing.T, f *FSM, good, bad []byte, want string) {
+// assertHalts feeds a batch of good, bad, good and wants the memory to stop at bad, for good.
+func assertHalts(t *testing.T, f *FSM, good, bad []byte, want string) {
 	var halts []error
 	f.halt = func(err error) { halts = append(halts, err) }
 	before := f.View()
 	digest := before.Digest()
-	answers := f.ApplyBatch(logs(7, good, bad, good))
-	if applied := answers[0].(Applied); applied.Err != nil {
+	responses := f.ApplyBatch(toRaftLogs(7, good, bad, good))
+	if applied := responses[0].(Applied); applied.Err != nil {
 		t.Errorf("the entry before it: %v", applied.Err)
 	}
-	for i, answer := range append(answers[1:], f.Apply(logs(10, good)[0])) {
-		if err := answer.(Applied).Err; err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "entry 8") {
+	for i, response := range append(responses[1:], f.Apply(toRaftLogs(10, good)[0])) {
+		if err := response.(Applied).Err; err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "entry 8") {
 			t.Errorf("entry %d is answered %v, want %q", i+1, err, want)
 		}
 	}
@@ -158,12 +158,12 @@ func haltsAt(t *testing.T, f *FSM, good, bad []byte, want string) {
 }
 
 // Entries with flipped bits or a missing end never panic and never half-apply: they apply as a whole, or they halt.
-func TestApply_damagedEntries(t *testing.T) {
-	h := record(t, 42, 30)
+func TestApply_neverPartlyAppliesDamagedEntries(t *testing.T) {
+	h := recordHistory(t, 42, 30)
 	r := rand.New(rand.NewPCG(3, 4))
 	for i := range 1500 {
 		halted := false
-		f := New(home, func(error) { halted = true })
+		f := New(testIdentity, func(error) { halted = true })
 		n := r.IntN(len(h.entries))
 		data := bytes.Clone(h.entries[n])
 		if i%3 == 0 {
@@ -171,9 +171,9 @@ func TestApply_damagedEntries(t *testing.T) {
 		} else {
 			data[r.IntN(len(data))] ^= 1 << r.IntN(8)
 		}
-		f.ApplyBatch(logs(1, h.entries[:min(n, 5)]...))
+		f.ApplyBatch(toRaftLogs(1, h.entries[:min(n, 5)]...))
 		before := f.View()
-		f.ApplyBatch(logs(2, data))
+		f.ApplyBatch(toRaftLogs(2, data))
 		if halted && f.View() != before {
 			t.Fatalf("entry %x halts and is published", data)
 		}
@@ -183,14 +183,14 @@ func TestApply_damagedEntries(t *testing.T) {
 	}
 }
 
-func TestApplyBatch_otherLogs(t *testing.T) {
-	l := newLedger(t).acme(0)
+func TestApplyBatch_skipsNonCommandEntries(t *testing.T) {
+	l := newLedger(t).withAcme(0)
 	c := l.command("acme", createUserCommand(0))
-	list := logs(20, l.encode(c), nil)
+	list := toRaftLogs(20, l.encode(c), nil)
 	list[1].Type = raft.LogConfiguration
-	answers := l.fsm.ApplyBatch(list)
-	if len(answers) != 2 || answers[0].(Applied).Err != nil || answers[1] != nil {
-		t.Errorf("answers %+v", answers)
+	responses := l.fsm.ApplyBatch(list)
+	if len(responses) != 2 || responses[0].(Applied).Err != nil || responses[1] != nil {
+		t.Errorf("answers %+v", responses)
 	}
 	if l.fsm.Index() != 21 {
 		t.Errorf("index is %d, want 21", l.fsm.Index())
@@ -200,11 +200,11 @@ func TestApplyBatch_otherLogs(t *testing.T) {
 	}
 }
 
-func TestRestore_refuses(t *testing.T) {
-	l := newLedger(t).acme(3)
+func TestRestore_rejectsForeignOrTruncatedSnapshot(t *testing.T) {
+	l := newLedger(t).withAcme(3)
 	data := snapshotOf(t, l.fsm)
-	elsewhere := New(state.Identity{Region: "us", Cluster: home.Cluster}, func(error) {})
-	err := elsewhere.Restore(io.NopCloser(bytes.NewReader(data)))
+	otherRegion := New(state.Identity{Region: "us", Cluster: testIdentity.Cluster}, func(error) {})
+	err := otherRegion.Restore(io.NopCloser(bytes.NewReader(data)))
 	if _, ok := errors.AsType[state.ErrForeign](err); !ok {
 		t.Errorf("a snapshot of another region: %v", err)
 	}
@@ -218,36 +218,36 @@ func TestRestore_refuses(t *testing.T) {
 	if f.View().Digest() != digest || f.Restores() != 0 {
 		t.Error("a refused snapshot left something behind")
 	}
-	got, err := Verify(bytes.NewReader(data), home)
+	got, err := Verify(bytes.NewReader(data), testIdentity)
 	if err != nil || got.Digest() != l.fsm.View().Digest() {
 		t.Errorf("verify: %v", err)
 	}
-	if _, err := Verify(bytes.NewReader(data[:len(data)-1]), home); err == nil {
+	if _, err := Verify(bytes.NewReader(data[:len(data)-1]), testIdentity); err == nil {
 		t.Error("verify takes half a backup")
 	}
 }
 
-func TestPersist_failingSink(t *testing.T) {
-	l := newLedger(t).acme(1)
+func TestPersist_cancelsSinkOnWriteError(t *testing.T) {
+	l := newLedger(t).withAcme(1)
 	snapshot, err := l.fsm.Snapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
 	full := errors.New("disk full")
 	s := &brokenSink{err: full}
-	if err := snapshot.Persist(s); !errors.Is(err, full) || !s.cancelled || s.closed {
-		t.Errorf("error %v, cancelled %v, closed %v", err, s.cancelled, s.closed)
+	if err := snapshot.Persist(s); !errors.Is(err, full) || !s.canceled || s.closed {
+		t.Errorf("error %v, cancelled %v, closed %v", err, s.canceled, s.closed)
 	}
 }
 
 type brokenSink struct {
-	sink
+	memorySink
 	err error
 }
 
 func (s *brokenSink) Write([]byte) (int, error) { return 0, s.err }
 
-func TestWaitSeq(t *testing.T) {
+func TestWaitSeq_returnsWhenAppliedOrCanceled(t *testing.T) {
 	l := newLedger(t)
 	const last = 12 // two commands of acme and ten users
 	ctx, cancel := context.WithCancel(t.Context())
@@ -267,7 +267,7 @@ func TestWaitSeq(t *testing.T) {
 			}
 		})
 	}
-	l.acme(last - 2)
+	l.withAcme(last - 2)
 	reached.Wait()
 	cancel()
 	beyond.Wait()

@@ -9,37 +9,37 @@ import (
 	"domicile/fsm/state"
 )
 
-func createGroup(tx *applying, o *state.Organization, p *command.CreateGroup) (command.Result, *directory.Error) {
+func createGroup(tx *txn, o *state.Organization, p *command.CreateGroup) (command.Result, *directory.Error) {
 	if !p.Source.Valid() || p.Source == directory.SourceJIT {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "there is no source %d", p.Source)
 	}
-	if o.Taken(p.ID) {
+	if o.IDInUse(p.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "id %s is taken", p.ID)
 	}
-	if _, stands := o.GroupByOrigin(p.ID); stands {
+	if _, replaced := o.GroupByOrigin(p.ID); replaced {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "another group has the place of group %s", p.ID)
 	}
-	if refusal := displayNameFree(tx, o, &p.GroupFields, p.ID); refusal != nil {
+	if refusal := checkGroupNameAvailable(tx, o, &p.GroupFields, p.ID); refusal != nil {
 		return command.Result{}, refusal
 	}
-	change, refusal := findMembers(o, p.Members, nil, p.Staged)
+	change, refusal := resolveMemberChange(o, p.Members, nil, p.Staged)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	group := groupRecord(tx, p.ID, &p.GroupFields)
+	group := newGroupRecord(tx, p.ID, &p.GroupFields)
 	group.Source, group.Number, group.Created = p.Source, o.NextNumber(), tx.now
-	tx.succeed(o, group)
+	tx.succeedFormerGroup(o, group)
 	o.PutGroup(nil, group)
-	tx.followGroup(o, group)
+	tx.syncTeamName(o, group)
 	for _, member := range change.add {
 		tx.addMember(o, group.Number, member)
 	}
-	tx.use(o, change.staged)
+	tx.dropStagedChange(o, change.staged)
 	tx.subject = groupSubject(group)
-	return tx.changed(tx.now), nil
+	return tx.changedResult(tx.now), nil
 }
 
-func updateGroup(tx *applying, o *state.Organization, p *command.UpdateGroup) (command.Result, *directory.Error) {
+func updateGroup(tx *txn, o *state.Organization, p *command.UpdateGroup) (command.Result, *directory.Error) {
 	if p.Mode > command.MembersReplace {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "members mode %d is unknown", p.Mode)
 	}
@@ -47,52 +47,52 @@ func updateGroup(tx *applying, o *state.Organization, p *command.UpdateGroup) (c
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no group %q", p.ID)
 	}
-	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next := *old
 	if p.Fields != nil {
-		if refusal := displayNameFree(tx, o, p.Fields, p.ID); refusal != nil {
+		if refusal := checkGroupNameAvailable(tx, o, p.Fields, p.ID); refusal != nil {
 			return command.Result{}, refusal
 		}
-		next = *groupRecord(tx, p.ID, p.Fields)
+		next = *newGroupRecord(tx, p.ID, p.Fields)
 		next.Source, next.Number, next.Created, next.Former = old.Source, old.Number, old.Created, old.Former
 	}
-	change, refusal := findMembers(o, p.Add, p.Remove, p.Staged)
+	change, refusal := resolveMemberChange(o, p.Add, p.Remove, p.Staged)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	if _, itself := slices.BinarySearch(change.add, old.Number); itself {
+	if _, containsItself := slices.BinarySearch(change.add, old.Number); containsItself {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "a group cannot be its own member")
 	}
 	changed := tx.changeMembers(o, old.Number, p.Mode, change)
-	tx.use(o, change.staged)
+	tx.dropStagedChange(o, change.staged)
 	tx.subject = groupSubject(&next)
 	if p.Fields == nil {
-		tx.subject = tx.subject.bare()
+		tx.subject = tx.subject.withoutDocument()
 	}
 	if !changed && sameGroup(old, &next) {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
 	next.Modified, next.Version = tx.now, tx.seq
-	tx.cause = updated(o.Rules(), old, &next)
+	tx.cause = groupUpdateCause(o.Rules(), old, &next)
 	o.PutGroup(old, &next)
-	tx.followGroup(o, &next)
-	return tx.changed(old.Created), nil
+	tx.syncTeamName(o, &next)
+	return tx.changedResult(old.Created), nil
 }
 
-// updated says why people lose something by an update of their group.
-func updated(rules *directory.Rules, old, next *directory.Group) directory.Taking {
-	why := directory.Taking{Cause: directory.LossLeft, Group: old.Number, GroupName: old.DisplayName}
-	if rules.Makes(old) && !rules.Makes(next) {
-		why.Cause, why.Now, why.Filter = directory.LossRenamed, next.DisplayName, rules.Settings().Auto.FilterText()
+// groupUpdateCause says why people lose something by an update of their group.
+func groupUpdateCause(rules *directory.Rules, old, next *directory.Group) directory.LossStep {
+	cause := directory.LossStep{Cause: directory.LossLeft, Group: old.Number, GroupName: old.DisplayName}
+	if rules.HasAutoTeam(old) && !rules.HasAutoTeam(next) {
+		cause.Cause, cause.NewGroupName, cause.Filter = directory.LossRenamed, next.DisplayName, rules.Settings().Auto.FilterSummary()
 	}
-	return why
+	return cause
 }
 
 // changeMembers applies the membership part of an update and reports whether anything came of it. A member that is both
 // removed and added stays as it was.
-func (tx *applying) changeMembers(o *state.Organization, group directory.Number, mode command.MembersMode, change memberChange) bool {
+func (tx *txn) changeMembers(o *state.Organization, group directory.Number, mode command.MembersMode, change memberChange) bool {
 	remove := change.remove
 	switch mode {
 	case command.MembersDelta:
@@ -105,12 +105,12 @@ func (tx *applying) changeMembers(o *state.Organization, group directory.Number,
 	for _, member := range remove {
 		if _, stays := slices.BinarySearch(change.add, member); !stays {
 			if o.RemoveMember(group, member) {
-				tx.state.EndOverrides(o, member)
+				tx.state.DropStaleOverrides(o, member)
 				removed = append(removed, member)
 			}
 		}
 	}
-	tx.loseMembers(o, group, removed)
+	tx.recordMembershipLoss(o, group, removed)
 	changed := len(removed) > 0
 	for _, member := range change.add {
 		changed = tx.addMember(o, group, member) || changed
@@ -119,38 +119,38 @@ func (tx *applying) changeMembers(o *state.Organization, group directory.Number,
 }
 
 // addMember is state's. An override that has no source now must not wake with the new one.
-func (tx *applying) addMember(o *state.Organization, group, member directory.Number) bool {
+func (tx *txn) addMember(o *state.Organization, group, member directory.Number) bool {
 	if o.HasOverrides() && !o.IsMember(group, member) {
-		tx.state.EndOverrides(o, member)
+		tx.state.DropStaleOverrides(o, member)
 	}
-	return o.AddMember(group, member, tx.since())
+	return o.AddMember(group, member, tx.membershipStart())
 }
 
-func deleteGroup(tx *applying, o *state.Organization, p *command.DeleteGroup) (command.Result, *directory.Error) {
+func deleteGroup(tx *txn, o *state.Organization, p *command.DeleteGroup) (command.Result, *directory.Error) {
 	group, ok := o.Group(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no group %q", p.ID)
 	}
-	if refusal := stale(p.ExpectVersion, group.Version); refusal != nil {
+	if refusal := checkVersion(p.ExpectVersion, group.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	tx.cause = directory.Taking{Cause: directory.LossGroupDeleted, Group: group.Number, GroupName: group.DisplayName}
+	tx.cause = directory.LossStep{Cause: directory.LossGroupDeleted, Group: group.Number, GroupName: group.DisplayName}
 	touchGroupsOf(tx, o, group.Number)
 	if current, ok := o.Group(p.ID); ok {
-		tx.followGroup(o, current)
+		tx.syncTeamName(o, current)
 		o.ReleaseTeam(current.Team)
 		members := slices.Collect(o.MembersOf(current.Number))
 		o.DeleteGroup(current)
-		tx.leavePlace(o, current, members)
-		tx.loseMembers(o, current.Number, members)
+		tx.recordFormerGroup(o, current, members)
+		tx.recordMembershipLoss(o, current.Number, members)
 	}
-	tx.subject = groupSubject(group).bare()
-	tx.tellByHand("group.deleted", string(p.ID), group.DisplayName)
-	return tx.changed(group.Created), nil
+	tx.subject = groupSubject(group).withoutDocument()
+	tx.auditManual("group.deleted", string(p.ID), group.DisplayName)
+	return tx.changedResult(group.Created), nil
 }
 
-// succeed puts a group in the place of the one that the identity provider deleted and makes again.
-func (tx *applying) succeed(o *state.Organization, group *directory.Group) {
+// succeedFormerGroup puts a group in the place of the one that the identity provider deleted and makes again.
+func (tx *txn) succeedFormerGroup(o *state.Organization, group *directory.Group) {
 	if group.Source != directory.SourceSCIM || group.ExternalID == "" {
 		return
 	}
@@ -160,26 +160,26 @@ func (tx *applying) succeed(o *state.Organization, group *directory.Group) {
 	}
 	if holder, taken := o.GroupByOrigin(former.Group.Origin()); !taken || holder.Number == former.Group.Number {
 		group.Former = former.Group.Origin()
-		o.Succeed(former, group.Number)
+		o.SetSuccessor(former, group.Number)
 	}
 }
 
-// leavePlace keeps the place of a deleted group for one that comes again.
-func (tx *applying) leavePlace(o *state.Organization, group *directory.Group, members []directory.Number) {
+// recordFormerGroup keeps the place of a deleted group for one that comes again.
+func (tx *txn) recordFormerGroup(o *state.Organization, group *directory.Group, members []directory.Number) {
 	for _, member := range members {
-		tx.state.EndOverrides(o, member)
+		tx.state.DropStaleOverrides(o, member)
 	}
 	if group.Source == directory.SourceSCIM && tx.state.Level() >= command.FourthLevel {
-		former := directory.FormerGroup{Group: *group, Deleted: tx.now, Stands: o.HasRestored(group.Number)}
+		former := directory.FormerGroup{Group: *group, Deleted: tx.now, InUse: o.HasRestoredMembers(group.Number)}
 		former.Group.Attributes, former.Group.Modified, former.Group.Version = "", 0, 0
 		o.PutFormerGroup(&former, tx.now, func(old *directory.FormerGroup) bool { // its name is asked for
-			return tx.state.Level() >= command.SixthLevel && old.Successor == 0 && o.Rules().Settings().Mentions(old.Group.Origin())
+			return tx.state.Level() >= command.SixthLevel && old.Successor == 0 && o.Rules().Settings().ReferencesGroup(old.Group.Origin())
 		})
 	}
 }
 
-// since is when a membership that begins now began, for those who ask why.
-func (tx *applying) since() uint32 {
+// membershipStart is when a membership that begins now began, for those who ask why.
+func (tx *txn) membershipStart() uint32 {
 	if tx.state.Level() < command.FourthLevel {
 		return 0
 	}
@@ -187,7 +187,7 @@ func (tx *applying) since() uint32 {
 }
 
 // touchGroup gives a group a new version without changing its fields.
-func touchGroup(tx *applying, o *state.Organization, group *directory.Group) {
+func touchGroup(tx *txn, o *state.Organization, group *directory.Group) {
 	next := *group
 	next.Modified, next.Version = tx.now, tx.seq
 	o.PutGroup(group, &next)
@@ -199,9 +199,9 @@ type memberChange struct {
 	staged      *directory.StagedChange // used up by it; may be nil
 }
 
-// findMembers finds the numbers that a command names itself and in its staged change. An unknown id to add is a refusal that
+// resolveMemberChange finds the numbers that a command names itself and in its staged change. An unknown id to add is a refusal that
 // names it; what was staged and is gone since is left out.
-func findMembers(o *state.Organization, add, remove []directory.ResourceID, staged directory.ChangeID) (memberChange, *directory.Error) {
+func resolveMemberChange(o *state.Organization, add, remove []directory.ResourceID, staged directory.ChangeID) (memberChange, *directory.Error) {
 	numbers, refusal := memberNumbers(o, add)
 	if refusal != nil {
 		return memberChange{}, refusal
@@ -211,7 +211,7 @@ func findMembers(o *state.Organization, add, remove []directory.ResourceID, stag
 		return change, nil
 	}
 	var ok bool
-	if change.staged, ok = o.Staged(staged); !ok {
+	if change.staged, ok = o.StagedChange(staged); !ok {
 		return memberChange{}, directory.Errorf(directory.KindStale, "members", "the change was not sent, or is too old; send it again")
 	}
 	for _, part := range change.staged.Parts {
@@ -219,7 +219,7 @@ func findMembers(o *state.Organization, add, remove []directory.ResourceID, stag
 		change.add = append(change.add, part.Add...)
 	}
 	slices.Sort(change.add)
-	change.add = o.Present(slices.Compact(change.add))
+	change.add = o.FilterExisting(slices.Compact(change.add))
 	return change, nil
 }
 
@@ -239,11 +239,11 @@ func memberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directo
 	return slices.Compact(numbers), nil
 }
 
-// displayNameFree refuses a name that another group has. From the third level on two groups may share one if they are told
+// checkGroupNameAvailable refuses a name that another group has. From the third level on two groups may share one if they are told
 // apart by externalId.
-func displayNameFree(tx *applying, o *state.Organization, f *command.GroupFields, id directory.ResourceID) *directory.Error {
+func checkGroupNameAvailable(tx *txn, o *state.Organization, f *command.GroupFields, id directory.ResourceID) *directory.Error {
 	for holder := range o.GroupsByName(f.DisplayNameKey) {
-		if holder.ID == id || tx.state.Level() >= command.ThirdLevel && holder.ToldApart(f.ExternalID) {
+		if holder.ID == id || tx.state.Level() >= command.ThirdLevel && holder.HasDifferentExternalID(f.ExternalID) {
 			continue
 		}
 		return directory.Errorf(directory.KindConflict, "displayName", "displayName %q is taken by group %s", f.DisplayName, holder.ID)
@@ -251,8 +251,8 @@ func displayNameFree(tx *applying, o *state.Organization, f *command.GroupFields
 	return nil
 }
 
-// groupRecord copies the texts, because those of the command share memory with its list of members, which may be long.
-func groupRecord(tx *applying, id directory.ResourceID, f *command.GroupFields) *directory.Group {
+// newGroupRecord copies the texts, because those of the command share memory with its list of members, which may be long.
+func newGroupRecord(tx *txn, id directory.ResourceID, f *command.GroupFields) *directory.Group {
 	return &directory.Group{
 		ID:          directory.ResourceID(strings.Clone(string(id))),
 		DisplayName: strings.Clone(f.DisplayName), DisplayNameKey: strings.Clone(f.DisplayNameKey),

@@ -10,27 +10,27 @@ import (
 
 // Groups share a name where externalId tells them apart, from the third level on; before, a member of the region that runs
 // an older release would make something else of the same entry.
-func TestGroups_ofOneName(t *testing.T) {
-	l := newLedger(t).acme(0)
-	named := func(externalID string) command.GroupFields {
+func TestGroups_shareNameIfExternalIDsDiffer(t *testing.T) {
+	l := newLedger(t).withAcme(0)
+	salesFields := func(externalID string) command.GroupFields {
 		return command.GroupFields{DisplayName: "Sales", DisplayNameKey: "sales", ExternalID: externalID, Attributes: "{}"}
 	}
 	create := func(id directory.ResourceID, externalID string) *command.CreateGroup {
-		return &command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: named(externalID)}
+		return &command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: salesFields(externalID)}
 	}
 	rename := func(id directory.ResourceID, externalID string) *command.UpdateGroup {
-		fields := named(externalID)
+		fields := salesFields(externalID)
 		return &command.UpdateGroup{ID: id, Fields: &fields}
 	}
 	l.do("acme", create("a", "1"))
 	l.do("", &command.RaiseLevel{Level: command.SecondLevel})
-	l.refuse("acme", create("b", "2"), directory.KindConflict)
+	l.mustReject("acme", create("b", "2"), directory.KindConflict)
 	l.do("", &command.RaiseLevel{Level: command.ThirdLevel})
 	l.do("acme", create("b", "2"))
-	l.refuse("acme", create("c", "2"), directory.KindConflict)
-	l.refuse("acme", create("c", ""), directory.KindConflict)
-	l.refuse("acme", rename("b", "1"), directory.KindConflict)
-	l.refuse("acme", rename("a", ""), directory.KindConflict)
+	l.mustReject("acme", create("c", "2"), directory.KindConflict)
+	l.mustReject("acme", create("c", ""), directory.KindConflict)
+	l.mustReject("acme", rename("b", "1"), directory.KindConflict)
+	l.mustReject("acme", rename("a", ""), directory.KindConflict)
 	l.do("acme", rename("b", "3"))
 
 	ids := func() (ids []directory.ResourceID) {

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// teamsOf names the teams of a user, in the order of their names.
-func (l *ledger) teamsOf(id directory.ResourceID) []string {
+// sortedTeamNames names the teams of a user, in the order of their names.
+func (l *ledger) sortedTeamNames(id directory.ResourceID) []string {
 	l.Helper()
 	o := l.organization("acme")
 	user, ok := o.User(id)
@@ -26,8 +26,8 @@ func (l *ledger) teamsOf(id directory.ResourceID) []string {
 
 // People who were taken from the identity provider keep what its groups gave them when the fourth level comes, also those who are
 // deleted then and restored later.
-func TestHandOver_fourthLevel(t *testing.T) {
-	l := newLedger(t).acme(3)
+func TestRaiseLevel_keepsTeamsOfConvertedUsersAtLevelFour(t *testing.T) {
+	l := newLedger(t).withAcme(3)
 	for _, name := range []string{"design", "sales"} {
 		l.do("acme", &command.CreateGroup{
 			ID: directory.ResourceID(name), Source: directory.SourceSCIM, Members: userIDs(0, 3),
@@ -38,9 +38,9 @@ func TestHandOver_fourthLevel(t *testing.T) {
 	l.do("acme", &command.DeleteUser{ID: userID(2)})
 	l.do("", &command.RaiseLevel{Level: command.FourthLevel})
 	l.do("acme", &command.RestoreUser{ID: userID(2)})
-	l.fsm = reborn(t, l.fsm)
+	l.fsm = cloneViaSnapshot(t, l.fsm)
 	for i := range 3 {
-		if teams := l.teamsOf(userID(i)); !slices.Equal(teams, []string{"design", "sales"}) {
+		if teams := l.sortedTeamNames(userID(i)); !slices.Equal(teams, []string{"design", "sales"}) {
 			t.Errorf("user %d is in %q", i, teams)
 		}
 	}

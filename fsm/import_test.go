@@ -7,55 +7,55 @@ import (
 	"domicile/fsm/directory"
 )
 
-func invited(i int) *command.CreateUser {
-	return &command.CreateUser{ID: userID(i), Source: directory.SourceInvited, UserFields: fields(i, true)}
+func createInvitedUserCommand(i int) *command.CreateUser {
+	return &command.CreateUser{ID: userID(i), Source: directory.SourceInvited, UserFields: testUserFields(i, true)}
 }
 
 func TestImport(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.EighthLevel})
-	l.acme(1)
-	mails := l.fsm.View().MessageCount()
+	l.withAcme(1)
+	messages := l.fsm.View().MessageCount()
 	result := l.do("acme", &command.Import{Steps: []command.Payload{
 		&command.PutTeam{ID: "team", TeamFields: directory.TeamFields{Name: "Team"}, NameKey: "team"},
-		invited(1),
+		createInvitedUserCommand(1),
 		&command.ChangeGrants{Put: []command.Grant{{User: userID(1), Team: "team", Role: directory.RoleMember}}},
 		&command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "G", DisplayNameKey: "g"}},
 		createUserCommand(2),
 		&command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Add: []directory.ResourceID{userID(2)}},
-		invited(3),
-		&command.ReplaceUser{ID: userID(3), UserFields: fields(3, true), Adopt: true},
+		createInvitedUserCommand(3),
+		&command.ReplaceUser{ID: userID(3), UserFields: testUserFields(3, true), Adopt: true},
 		&command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Add: []directory.ResourceID{userID(3)}},
 		&command.PutSCIMID{ID: "group", SCIMID: "1"},
 		&command.PutSCIMID{ID: userID(2), SCIMID: "1"},
 		&command.PutSCIMID{ID: userID(3), SCIMID: "1"}, // refused
-		invited(4),
+		createInvitedUserCommand(4),
 	}})
 	o := l.organization("acme")
-	if _, went := o.User(userID(4)); result.Version != 11 || went {
+	if _, created := o.User(userID(4)); result.Version != 11 || created {
 		t.Errorf("%+v: it did not end before the step that is refused", result)
 	}
-	if _, open := o.Invitation(userID(1)); open || l.fsm.View().MessageCount() != mails {
+	if _, open := o.Invitation(userID(1)); open || l.fsm.View().MessageCount() != messages {
 		t.Error("somebody is invited or mailed")
 	}
 	reader := newMirror()
-	reader.follow(t, l.fsm.View())
-	if len(reader.people) != 4 || len(reader.teams) != 2 || len(reader.members) != 2 || len(reader.places) != 3 {
+	reader.catchUp(t, l.fsm.View())
+	if len(reader.users) != 4 || len(reader.teams) != 2 || len(reader.members) != 2 || len(reader.teamRoles) != 3 {
 		t.Errorf("the feed told %+v", reader)
 	}
 
-	l.refuse("acme", &command.Import{Steps: []command.Payload{&command.DeleteUser{ID: userID(1)}}}, directory.KindInvalid)
-	l.refuse("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: command.UserFields{
-		UserName: "other", UserNameKey: "other", Emails: fields(1, true).Emails, Attributes: "{}",
+	l.mustReject("acme", &command.Import{Steps: []command.Payload{&command.DeleteUser{ID: userID(1)}}}, directory.KindInvalid)
+	l.mustReject("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: command.UserFields{
+		UserName: "other", UserNameKey: "other", Emails: testUserFields(1, true).Emails, Attributes: "{}",
 	}}, directory.KindConflict)
 	l.do("beta", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "beta", Name: "Beta"}})
-	l.refuse("beta", &command.Import{Steps: []command.Payload{invited(1)}}, directory.KindConflict)
+	l.mustReject("beta", &command.Import{Steps: []command.Payload{createInvitedUserCommand(1)}}, directory.KindConflict)
 
 	l.do("acme", &command.DeleteUser{ID: userID(2), Erase: true})
 	l.do("acme", &command.DeleteGroup{ID: "group"})
 	l.do("acme", &command.PutSCIMID{ID: userID(3), SCIMID: "1"})
 	l.do("acme", &command.DeleteOrganization{})
-	l.do("beta", &command.Import{Steps: []command.Payload{invited(1)}})
+	l.do("beta", &command.Import{Steps: []command.Payload{createInvitedUserCommand(1)}})
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func createKey(tx *applying, p *command.CreateKey) (command.Result, *directory.Error) {
+func createKey(tx *txn, p *command.CreateKey) (command.Result, *directory.Error) {
 	key := &directory.Key{
 		ID: p.ID, Organization: tx.organizationID, Hash: p.Hash, Kind: p.For, KeyFields: p.KeyFields, Actor: tx.actor, Created: tx.now,
 	}
@@ -29,60 +29,60 @@ func createKey(tx *applying, p *command.CreateKey) (command.Result, *directory.E
 	if _, hashTaken := tx.state.KeyByHash(key.Hash); idTaken || hashTaken {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "", "the key exists")
 	}
-	of := 0
-	var over []*directory.Key
+	count := 0
+	var expired []*directory.Key
 	for other := range tx.state.KeysOf(key.Organization) {
 		switch {
 		case other.Expired(tx.now):
-			over = append(over, other)
+			expired = append(expired, other)
 		case other.Kind == key.Kind:
-			of++
+			count++
 		}
 	}
-	if of >= directory.MaxKeys {
+	if count >= directory.MaxKeys {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "there are %d already; revoke one first", directory.MaxKeys)
 	}
-	for _, other := range over {
+	for _, other := range expired {
 		state.Keys.Delete(tx.state, other)
 	}
 	state.Keys.Put(tx.state, key)
-	tx.tell("key.created", string(p.ID), key.Name, between(tx, nil, key, keyValues)...)
-	return tx.changed(tx.now), nil
+	tx.audit("key.created", string(p.ID), key.Name, auditDiff(tx, nil, key, keyValues)...)
+	return tx.changedResult(tx.now), nil
 }
 
-func openKey(tx *applying, p *command.OpenKey) (command.Result, *directory.Error) {
+func openKey(tx *txn, p *command.OpenKey) (command.Result, *directory.Error) {
 	key, ok := tx.state.Key(tx.organizationID, p.ID)
 	switch {
-	case !ok || key.Expired(tx.now) || key.Kind == directory.KeyOfProgram:
+	case !ok || key.Expired(tx.now) || key.Kind == directory.KeyAPI:
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no key %q", p.ID)
 	case key.Opened == 0:
-	case key.Kind == directory.KeyOfBrowser:
+	case key.Kind == directory.KeyConsoleLink:
 		return command.Result{}, directory.Errorf(directory.KindReplayed, "", "the link was used before")
 	default:
 		return command.Result{Created: key.Created}, nil
 	}
 	next := *key
 	next.Opened = tx.now
-	if next.Kind == directory.KeyOfBrowser {
+	if next.Kind == directory.KeyConsoleLink {
 		next.Expires = p.Expires
 	}
 	state.Keys.Put(tx.state, &next)
-	tx.tell("key.opened", string(p.ID), "")
-	return tx.changed(key.Created), nil
+	tx.audit("key.opened", string(p.ID), "")
+	return tx.changedResult(key.Created), nil
 }
 
-func deleteKey(tx *applying, p *command.DeleteKey) (command.Result, *directory.Error) {
+func deleteKey(tx *txn, p *command.DeleteKey) (command.Result, *directory.Error) {
 	key, ok := tx.state.Key(tx.organizationID, p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no key %q", p.ID)
 	}
 	state.Keys.Delete(tx.state, key)
-	tx.tell("key.deleted", string(p.ID), key.Name, between(tx, key, nil, keyValues)...)
-	return tx.changed(key.Created), nil
+	tx.audit("key.deleted", string(p.ID), key.Name, auditDiff(tx, key, nil, keyValues)...)
+	return tx.changedResult(key.Created), nil
 }
 
 // touchKey notes one use of a key, as touchToken does of a token.
-func touchKey(tx *applying, use *command.TokenUse) bool {
+func touchKey(tx *txn, use *command.TokenUse) bool {
 	key, ok := tx.state.Key(use.Organization, directory.KeyID(use.ID))
 	at := min(use.At, tx.now)
 	if !ok || at <= key.LastUsed {
@@ -95,7 +95,7 @@ func touchKey(tx *applying, use *command.TokenUse) bool {
 }
 
 // recordKeyCreators stores the creators of existing keys while the keys in between still exist.
-func (tx *applying) recordKeyCreators() {
+func (tx *txn) recordKeyCreators() {
 	for _, key := range slices.Collect(tx.state.AllKeys()) {
 		next := *key
 		next.Creators = tx.state.CreatorsOf(key)
@@ -103,9 +103,9 @@ func (tx *applying) recordKeyCreators() {
 	}
 }
 
-// tellKeyOrigin adds to the audit row the person behind the key that sent the command, if a key did.
-func (tx *applying) tellKeyOrigin() {
+// auditKeyCreator adds to the audit row the person behind the key that sent the command, if a key did.
+func (tx *txn) auditKeyCreator() {
 	if key, ok := tx.state.KeyOfActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.TenthLevel {
-		tx.told.Changes = append(tx.told.Changes, directory.AuditChange{Field: "key_created_by", New: tx.state.CreatorsOf(key)[0]})
+		tx.auditRow.Changes = append(tx.auditRow.Changes, directory.AuditChange{Field: "key_created_by", New: tx.state.CreatorsOf(key)[0]})
 	}
 }

@@ -11,90 +11,90 @@ import (
 // hour is an hour of the ledger's.
 const hour = directory.Time(3_600_000_000)
 
-// key makes a key of some kind with this number's hash, that ends an hour after the ledger's time.
-func (l *ledger) key(id directory.KeyID, n int, kind directory.KeyKind) *command.CreateKey {
-	return &command.CreateKey{ID: id, Hash: number(n), For: kind, KeyFields: directory.KeyFields{
+// newKeyCommand makes a key of some kind with this number's hash, that ends an hour after the ledger's time.
+func (l *ledger) newKeyCommand(id directory.KeyID, n int, kind directory.KeyKind) *command.CreateKey {
+	return &command.CreateKey{ID: id, Hash: testHash(n), For: kind, KeyFields: directory.KeyFields{
 		Name: "n", Hint: "h", Rights: []string{"people:read"}, Expires: l.fsm.View().At() + hour,
 	}}
 }
 
 func TestKeys(t *testing.T) {
-	l := newLedger(t).acme(0)
+	l := newLedger(t).withAcme(0)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
-	l.do("acme", l.key("a", 1, directory.KeyOfProgram))
-	l.refuse("acme", l.key("b", 1, directory.KeyOfProgram), directory.KindConflict)
-	l.refuse("acme", l.key("a", 2, directory.KeyOfProgram), directory.KindConflict)
-	l.refuse("nowhere", l.key("b", 2, directory.KeyOfProgram), directory.KindNotFound)
-	l.do("", l.key("a", 3, directory.KeyOfProgram)) // the region's own have names of their own
+	l.do("acme", l.newKeyCommand("a", 1, directory.KeyAPI))
+	l.mustReject("acme", l.newKeyCommand("b", 1, directory.KeyAPI), directory.KindConflict)
+	l.mustReject("acme", l.newKeyCommand("a", 2, directory.KeyAPI), directory.KindConflict)
+	l.mustReject("nowhere", l.newKeyCommand("b", 2, directory.KeyAPI), directory.KindNotFound)
+	l.do("", l.newKeyCommand("a", 3, directory.KeyAPI)) // the region's own have names of their own
 
-	for change, key := range map[string]func(*command.CreateKey){
+	for change, modify := range map[string]func(*command.CreateKey){
 		"no right":          func(k *command.CreateKey) { k.Rights = nil },
 		"no name":           func(k *command.CreateKey) { k.Name = "" },
 		"no end":            func(k *command.CreateKey) { k.Expires = 0 },
-		"an end far away":   func(k *command.CreateKey) { k.Expires += directory.MaxKeyLife },
+		"an end far away":   func(k *command.CreateKey) { k.Expires += directory.MaxKeyLifetime },
 		"limits within one": func(k *command.CreateKey) { k.Organizations = []directory.OrganizationID{"acme"} },
 		"an unknown kind":   func(k *command.CreateKey) { k.For = 9 },
 	} {
-		wrong := l.key("b", 2, directory.KeyOfProgram)
-		key(wrong)
+		invalid := l.newKeyCommand("b", 2, directory.KeyAPI)
+		modify(invalid)
 		t.Log(change)
-		l.refuse("acme", wrong, directory.KindInvalid)
+		l.mustReject("acme", invalid, directory.KindInvalid)
 	}
 
 	use := command.TokenUse{Organization: "acme", ID: "a", At: l.fsm.View().At(), IP: "192.0.2.1"}
 	l.do("", &command.TouchTokens{Uses: []command.TokenUse{use}})
-	key, ok := l.fsm.View().KeyByHash(number(1))
+	key, ok := l.fsm.View().KeyByHash(testHash(1))
 	if !ok || key.LastUsed != use.At || key.LastIP != use.IP {
 		t.Fatalf("key %+v", key)
 	}
 	l.check()
 	l.do("acme", &command.DeleteKey{ID: "a"})
-	l.refuse("acme", &command.DeleteKey{ID: "a"}, directory.KindNotFound)
+	l.mustReject("acme", &command.DeleteKey{ID: "a"}, directory.KindNotFound)
 	if _, ok := l.fsm.View().Key("", "a"); !ok {
 		t.Error("the region's key went with the organization's")
 	}
-	l.do("acme", l.key("c", 4, directory.KeyOfGuest))
+	l.do("acme", l.newKeyCommand("c", 4, directory.KeySetupLink))
 	l.do("acme", &command.DeleteOrganization{})
-	if _, ok := l.fsm.View().KeyByHash(number(4)); ok {
+	if _, ok := l.fsm.View().KeyByHash(testHash(4)); ok {
 		t.Error("a key outlives its organization")
 	}
 	l.check()
 }
 
 // A link opens the console once, a set-up link as often as its guest comes.
-func TestKeys_open(t *testing.T) {
-	l := newLedger(t).acme(0)
+func TestOpenKey_onlySetupLinksAreReusable(t *testing.T) {
+	l := newLedger(t).withAcme(0)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
-	l.do("", l.key("once", 1, directory.KeyOfBrowser))
+	l.do("", l.newKeyCommand("once", 1, directory.KeyConsoleLink))
 	end := l.fsm.View().At() + 12*hour
 	l.do("", &command.OpenKey{ID: "once", Expires: end})
-	l.refuse("", &command.OpenKey{ID: "once", Expires: end + hour}, directory.KindReplayed)
+	l.mustReject("", &command.OpenKey{ID: "once", Expires: end + hour}, directory.KindReplayed)
 	if key, _ := l.fsm.View().Key("", "once"); key.Opened == 0 || key.Expires != end {
 		t.Errorf("opened at %d, ends at %d, want %d", key.Opened, key.Expires, end)
 	}
-	l.do("acme", l.key("guest", 2, directory.KeyOfGuest))
-	made, _ := l.fsm.View().Key("acme", "guest")
+	l.do("acme", l.newKeyCommand("guest", 2, directory.KeySetupLink))
+	created, _ := l.fsm.View().Key("acme", "guest")
 	l.do("acme", &command.OpenKey{ID: "guest", Expires: end})
 	l.do("acme", &command.OpenKey{ID: "guest", Expires: end})
-	if key, _ := l.fsm.View().Key("acme", "guest"); key.Opened == 0 || key.Expires != made.Expires {
-		t.Errorf("opened at %d, ends at %d, want %d", key.Opened, key.Expires, made.Expires)
+	if key, _ := l.fsm.View().Key("acme", "guest"); key.Opened == 0 || key.Expires != created.Expires {
+		t.Errorf("opened at %d, ends at %d, want %d", key.Opened, key.Expires, created.Expires)
 	}
-	l.do("acme", l.key("program", 3, directory.KeyOfProgram))
-	l.refuse("acme", &command.OpenKey{ID: "program", Expires: end}, directory.KindNotFound)
+	l.do("acme", l.newKeyCommand("program", 3, directory.KeyAPI))
+	l.mustReject("acme", &command.OpenKey{ID: "program", Expires: end}, directory.KindNotFound)
 }
 
 // One too many is refused; expired keys do not count.
 func TestKeys_bounded(t *testing.T) {
-	l := newLedger(t).acme(0)
+	l := newLedger(t).withAcme(0)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
 	for i := range directory.MaxKeys {
-		l.do("acme", l.key(directory.KeyID(fmt.Sprint(i)), i, directory.KeyOfProgram))
+		l.do("acme", l.newKeyCommand(directory.KeyID(fmt.Sprint(i)), i, directory.KeyAPI))
 	}
-	l.refuse("acme", l.key("more", 1000, directory.KeyOfProgram), directory.KindTooLarge)
-	l.do("acme", l.key("guest", 1001, directory.KeyOfGuest))
+	l.mustReject("acme", l.newKeyCommand("more", 1000, directory.KeyAPI), directory.KindTooLarge)
+	l.do("acme", l.newKeyCommand("guest", 1001, directory.KeySetupLink))
 	l.now += 2 * hour
 	l.do("acme", &command.DeleteKey{ID: "guest"})
-	l.do("acme", l.key("more", 1000, directory.KeyOfProgram))
+	l.do("acme", l.newKeyCommand("more", 1000, directory.KeyAPI))
 	left := 0
 	for range l.fsm.View().KeysOf("acme") {
 		left++

@@ -18,7 +18,7 @@ type ledger struct {
 	index uint64
 }
 
-func newLedger(t testing.TB) *ledger { return &ledger{TB: t, fsm: newFSM(t), now: dawn} }
+func newLedger(t testing.TB) *ledger { return &ledger{TB: t, fsm: newFSM(t), now: testEpoch} }
 
 // command stamps a fresh request id and a deadline in ten seconds.
 func (l *ledger) command(org directory.OrganizationID, p command.Payload) command.Command {
@@ -35,7 +35,7 @@ func (l *ledger) send(commands ...command.Command) []command.Result {
 }
 
 func (l *ledger) encode(commands ...command.Command) []byte {
-	entry := command.Entry{Region: home.Region, Cluster: home.Cluster, At: l.now}
+	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: l.now}
 	for i := range commands {
 		entry.Commands = append(entry.Commands, commands[i].Encode())
 	}
@@ -52,8 +52,8 @@ func (l *ledger) do(org directory.OrganizationID, p command.Payload) command.Res
 	return r
 }
 
-// refuse applies a command that must be refused so.
-func (l *ledger) refuse(org directory.OrganizationID, p command.Payload, kind directory.Kind) {
+// mustReject applies a command that must be refused so.
+func (l *ledger) mustReject(org directory.OrganizationID, p command.Payload, kind directory.Kind) {
 	l.Helper()
 	before := l.fsm.View()
 	r := l.send(l.command(org, p))[0]
@@ -63,7 +63,7 @@ func (l *ledger) refuse(org directory.OrganizationID, p command.Payload, kind di
 	if r.Changed || r.Version != 0 {
 		l.Errorf("%s: a refusal says that it changed something: %+v", p.Kind(), r)
 	}
-	if before.Sessions() != l.fsm.View().Sessions() || before.OrganizationCount() != l.fsm.View().OrganizationCount() {
+	if before.SessionCount() != l.fsm.View().SessionCount() || before.OrganizationCount() != l.fsm.View().OrganizationCount() {
 		l.Errorf("%s: a refusal wrote", p.Kind())
 	}
 }
@@ -77,8 +77,8 @@ func (l *ledger) organization(org directory.OrganizationID) *state.Organization 
 	return o
 }
 
-// acme makes an organization with a connection and n active users user-0, user-1, …
-func (l *ledger) acme(n int) *ledger {
+// withAcme makes an organization with a connection and n active users user-0, user-1, …
+func (l *ledger) withAcme(n int) *ledger {
 	l.do("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
 	}})
@@ -93,29 +93,29 @@ func (l *ledger) acme(n int) *ledger {
 }
 
 func createUserCommand(i int) *command.CreateUser {
-	return &command.CreateUser{ID: userID(i), Source: directory.SourceSCIM, UserFields: fields(i, true)}
+	return &command.CreateUser{ID: userID(i), Source: directory.SourceSCIM, UserFields: testUserFields(i, true)}
 }
 
 func userID(i int) directory.ResourceID { return directory.ResourceID(fmt.Sprintf("user-%d", i)) }
 
-func fields(i int, active bool) command.UserFields {
+func testUserFields(i int, active bool) command.UserFields {
 	name := fmt.Sprintf("user.%d@acme.example", i)
 	return command.UserFields{
 		Active: active, UserName: name, UserNameKey: name, DisplayName: "User", Emails: []string{name}, Attributes: "{}",
 	}
 }
 
-// signIn makes a sign-in of user i whose session and sign-in transaction have the number n.
-func (l *ledger) signIn(i, n int) *command.OpenSession {
+// signInCommand makes a sign-in of user i whose session and sign-in transaction have the number n.
+func (l *ledger) signInCommand(i, n int) *command.OpenSession {
 	connection, _ := l.organization("acme").Connection("connection")
 	return &command.OpenSession{
-		ID: directory.SessionID(fmt.Sprint("session-", n)), Hash: number(n), User: userID(i), Connection: "connection",
-		ConnectionVersion: connection.Version, Transaction: number(n), TransactionExpiry: l.now + 600_000_000,
+		ID: directory.SessionID(fmt.Sprint("session-", n)), Hash: testHash(n), User: userID(i), Connection: "connection",
+		ConnectionVersion: connection.Version, Transaction: testHash(n), TransactionExpiry: l.now + 600_000_000,
 		Lifetime: 3600_000_000, Issuer: "https://idp.example", Subject: string(userID(i)),
 	}
 }
 
-func number(n int) (hash directory.Hash) {
+func testHash(n int) (hash directory.Hash) {
 	binary.BigEndian.PutUint64(hash[:], uint64(n)+1)
 	return hash
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func TestRestoreUser(t *testing.T) {
-	l := newLedger(t).acme(2)
+	l := newLedger(t).withAcme(2)
 	group := func(id directory.ResourceID) *command.CreateGroup {
 		return &command.CreateGroup{
 			ID: id, Source: directory.SourceSCIM, Members: userIDs(0, 2),
@@ -20,27 +20,27 @@ func TestRestoreUser(t *testing.T) {
 	}
 	l.do("acme", group("stays"))
 	l.do("acme", group("goes"))
-	l.do("acme", l.signIn(0, 0))
+	l.do("acme", l.signInCommand(0, 0))
 	before, _ := l.organization("acme").User(userID(0))
 	l.now++
 	deleted := l.do("acme", &command.DeleteUser{ID: userID(0)})
-	kept, ok := l.organization("acme").DeletedUser(userID(0))
-	if !ok || kept.Deleted != l.now || kept.Expires != l.now+directory.DeletedLife || kept.Seq != deleted.Seq || kept.Actor != "operator" {
-		t.Fatalf("deleted user %+v", kept)
+	record, ok := l.organization("acme").DeletedUser(userID(0))
+	if !ok || record.Deleted != l.now || record.Expires != l.now+directory.DeletedRetention || record.Seq != deleted.Seq || record.Actor != "operator" {
+		t.Fatalf("deleted user %+v", record)
 	}
-	if _, found := l.organization("acme").UserByName(before.UserNameKey); found || l.fsm.View().Sessions() != 0 {
+	if _, found := l.organization("acme").UserByName(before.UserNameKey); found || l.fsm.View().SessionCount() != 0 {
 		t.Error("the deleted user can still be found, or is signed in")
 	}
 	l.do("acme", &command.DeleteGroup{ID: "goes"})
-	l.fsm = reborn(t, l.fsm)
+	l.fsm = cloneViaSnapshot(t, l.fsm)
 
 	taken := createUserCommand(0)
-	l.refuse("acme", taken, directory.KindConflict) // the id stays taken
+	l.mustReject("acme", taken, directory.KindConflict) // the id stays taken
 	taken.ID = "other"
 	l.do("acme", taken)
-	l.refuse("acme", &command.RestoreUser{ID: userID(0)}, directory.KindConflict) // the name is taken meanwhile
+	l.mustReject("acme", &command.RestoreUser{ID: userID(0)}, directory.KindConflict) // the name is taken meanwhile
 	l.do("acme", &command.DeleteUser{ID: "other", Erase: true})
-	if _, kept := l.organization("acme").DeletedUser("other"); kept {
+	if _, ok := l.organization("acme").DeletedUser("other"); ok {
 		t.Error("an erased user was kept")
 	}
 	l.now++
@@ -58,26 +58,26 @@ func TestRestoreUser(t *testing.T) {
 	if g, _ := l.organization("acme").Group("stays"); g.Version != restored.Seq {
 		t.Errorf("the group is at version %d, want %d", g.Version, restored.Seq)
 	}
-	l.refuse("acme", &command.RestoreUser{ID: userID(0)}, directory.KindNotFound)
-	l.do("acme", l.signIn(0, 1)) // the identity is not tied any more: it is tied again
+	l.mustReject("acme", &command.RestoreUser{ID: userID(0)}, directory.KindNotFound)
+	l.do("acme", l.signInCommand(0, 1)) // the identity is not tied any more: it is tied again
 }
 
 func TestEraseUser(t *testing.T) {
-	l := newLedger(t).acme(1)
-	l.refuse("acme", &command.EraseUser{ID: userID(0)}, directory.KindNotFound)
+	l := newLedger(t).withAcme(1)
+	l.mustReject("acme", &command.EraseUser{ID: userID(0)}, directory.KindNotFound)
 	l.do("acme", &command.DeleteUser{ID: userID(0)})
 	l.do("acme", &command.EraseUser{ID: userID(0)})
-	l.refuse("acme", &command.RestoreUser{ID: userID(0)}, directory.KindNotFound)
+	l.mustReject("acme", &command.RestoreUser{ID: userID(0)}, directory.KindNotFound)
 	l.do("acme", createUserCommand(0))
 }
 
 // Deleted users go after their time, unless the organization's policy is to keep them.
 func TestDeletedUsers_expire(t *testing.T) {
 	for policy, want := range map[directory.DeletePolicy]int{directory.PolicyDelete: 0, directory.PolicyDeactivate: 1} {
-		l := newLedger(t).acme(1)
+		l := newLedger(t).withAcme(1)
 		l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", DeletePolicy: policy}})
 		l.do("acme", &command.DeleteUser{ID: userID(0)})
-		l.now += directory.DeletedLife - 1
+		l.now += directory.DeletedRetention - 1
 		l.do("acme", &command.CloseSession{})
 		if got := state.DeletedUsers.Count(l.organization("acme")); got != 1 {
 			t.Errorf("policy %s: %d deleted users before the time, want 1", policy, got)
@@ -91,18 +91,18 @@ func TestDeletedUsers_expire(t *testing.T) {
 }
 
 func TestConvertUsers_rules(t *testing.T) {
-	l := newLedger(t).acme(1)
-	l.do("acme", &command.CreateUser{ID: "invited", Source: directory.SourceInvited, UserFields: fields(8, true)})
-	l.do("acme", &command.CreateUser{ID: "root", Source: directory.SourceRoot, UserFields: fields(9, true)})
+	l := newLedger(t).withAcme(1)
+	l.do("acme", &command.CreateUser{ID: "invited", Source: directory.SourceInvited, UserFields: testUserFields(8, true)})
+	l.do("acme", &command.CreateUser{ID: "root", Source: directory.SourceRoot, UserFields: testUserFields(9, true)})
 	to := func(source directory.Source, ids ...directory.ResourceID) *command.ConvertUsers {
 		return &command.ConvertUsers{IDs: ids, To: source}
 	}
-	l.refuse("nowhere", to(directory.SourceSCIM), directory.KindNotFound)
-	l.refuse("acme", to(directory.SourceRoot, "invited"), directory.KindInvalid)
-	l.refuse("acme", to(0, "invited"), directory.KindInvalid)
-	l.refuse("acme", to(directory.SourceSCIM, "invited", "root"), directory.KindInvalid)
-	l.refuse("acme", to(directory.SourceSCIM, "invited", "nobody"), directory.KindInvalid)
-	l.refuse("acme", to(directory.SourceSCIM, make([]directory.ResourceID, directory.MaxConvert+1)...), directory.KindTooLarge)
+	l.mustReject("nowhere", to(directory.SourceSCIM), directory.KindNotFound)
+	l.mustReject("acme", to(directory.SourceRoot, "invited"), directory.KindInvalid)
+	l.mustReject("acme", to(0, "invited"), directory.KindInvalid)
+	l.mustReject("acme", to(directory.SourceSCIM, "invited", "root"), directory.KindInvalid)
+	l.mustReject("acme", to(directory.SourceSCIM, "invited", "nobody"), directory.KindInvalid)
+	l.mustReject("acme", to(directory.SourceSCIM, make([]directory.ResourceID, directory.MaxConvert+1)...), directory.KindTooLarge)
 	if n := l.organization("acme").UserCount(directory.SourceInvited); n != 1 {
 		t.Errorf("%d invited users after refusals, want 1", n)
 	}
@@ -123,8 +123,8 @@ func TestConvertUsers_rules(t *testing.T) {
 	}
 }
 
-// named makes a user whose document says its name.
-func named(id directory.ResourceID, name string, emails ...string) *command.CreateUser {
+// createNamedUser makes a user whose document says its name.
+func createNamedUser(id directory.ResourceID, name string, emails ...string) *command.CreateUser {
 	return &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: name, UserNameKey: strings.ToLower(name), ExternalID: "ext", DisplayName: "Name", Emails: emails,
 		Attributes: fmt.Sprintf(`{"externalId":"ext","userName":%q,"displayName":"Name"}`, name),
@@ -132,15 +132,15 @@ func named(id directory.ResourceID, name string, emails ...string) *command.Crea
 }
 
 func TestRenameUsers(t *testing.T) {
-	l := newLedger(t).acme(0)
-	l.do("acme", named("a", "Bob@acme.example", "ann@acme.example", "shared@acme.example"))
-	l.do("acme", named("b", "Ann@acme.example", "bob@acme.example", "shared@acme.example"))
-	kept := l.do("acme", named("c", "cleo@acme.example", "cleo@acme.example"))
+	l := newLedger(t).withAcme(0)
+	l.do("acme", createNamedUser("a", "Bob@acme.example", "ann@acme.example", "shared@acme.example"))
+	l.do("acme", createNamedUser("b", "Ann@acme.example", "bob@acme.example", "shared@acme.example"))
+	unchanged := l.do("acme", createNamedUser("c", "cleo@acme.example", "cleo@acme.example"))
 	l.do("acme", l.command("acme", &command.CreateGroup{
 		ID: "group", Source: directory.SourceSCIM, Members: []directory.ResourceID{"a", "b", "c"},
 	}).Payload)
 	result := l.do("acme", &command.RenameUsers{})
-	l.fsm = reborn(t, l.fsm)
+	l.fsm = cloneViaSnapshot(t, l.fsm)
 	o := l.organization("acme")
 	for id, want := range map[directory.ResourceID]string{"a": "ann@acme.example", "b": "bob@acme.example", "c": "cleo@acme.example"} {
 		u, _ := o.User(id)
@@ -149,7 +149,7 @@ func TestRenameUsers(t *testing.T) {
 		if u.UserName != want || holder != u || u.Attributes.Text() != document || u.ExternalID != "ext" {
 			t.Errorf("user %s is %+v", id, u)
 		}
-		if version := u.Version; version != result.Seq && (id != "c" || version != kept.Version) {
+		if version := u.Version; version != result.Seq && (id != "c" || version != unchanged.Version) {
 			t.Errorf("user %s is at version %d", id, version)
 		}
 	}
@@ -157,23 +157,23 @@ func TestRenameUsers(t *testing.T) {
 	if r := l.do("acme", &command.RenameUsers{}); r.Changed {
 		t.Error("renaming again changed something")
 	}
-	l.refuse("nowhere", &command.RenameUsers{}, directory.KindNotFound)
+	l.mustReject("nowhere", &command.RenameUsers{}, directory.KindNotFound)
 }
 
 func TestRenameUsers_collisions(t *testing.T) {
-	l := newLedger(t).acme(0)
-	l.do("acme", named("keeper", "keeper@acme.example"))
+	l := newLedger(t).withAcme(0)
+	l.do("acme", createNamedUser("keeper", "keeper@acme.example"))
 	for i := range 7 {
-		l.do("acme", named(userID(i), fmt.Sprint("name-", i), "keeper@acme.example"))
+		l.do("acme", createNamedUser(userID(i), fmt.Sprint("name-", i), "keeper@acme.example"))
 	}
-	digest := l.organization("acme").UsersByNamePrefix("name-")
+	users := l.organization("acme").UsersByNamePrefix("name-")
 	r := l.send(l.command("acme", &command.RenameUsers{}))[0]
 	if r.Error == nil || r.Error.Kind != directory.KindConflict || strings.Count(r.Error.Detail, "keeper@") != 5 ||
 		!strings.Contains(r.Error.Detail, "7 names collide") || !strings.Contains(r.Error.Detail, "and 2 more") {
 		t.Errorf("result %+v", r)
 	}
 	n := 0
-	for range digest {
+	for range users {
 		n++
 	}
 	if n != 7 {
@@ -184,18 +184,18 @@ func TestRenameUsers_collisions(t *testing.T) {
 // BenchmarkRenameUsers renames 100,000 users in one command.
 func BenchmarkRenameUsers(b *testing.B) {
 	const size = 100_000
-	l := newBench(b, size)
+	l := newBenchLedger(b, size)
 	document := `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"x","title":"` + strings.Repeat("x", 800) + `"}`
 	for n := 0; b.Loop(); n++ {
 		b.StopTimer()
-		l.feed(l.benchEntries(size, 64, func(i int) command.Payload {
-			u := bigUser(i)
+		l.applyEntries(l.benchEntries(size, 64, func(i int) command.Payload {
+			u := benchUser(i)
 			u.Emails = []string{fmt.Sprintf("renamed-%d-%d@customer.example", n, i)}
 			u.Attributes = document
 			return &command.ReplaceUser{ID: u.ID, UserFields: u.UserFields}
 		}))
 		b.StartTimer()
-		l.feed(l.benchEntries(1, 1, func(int) command.Payload { return &command.RenameUsers{} }))
+		l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload { return &command.RenameUsers{} }))
 	}
 	b.StopTimer()
 	o, _ := l.fsm.View().Organization("organization-00000000-0000-0000-0000")

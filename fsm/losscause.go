@@ -10,101 +10,101 @@ import (
 )
 
 // This file finds the losses that follow from a command, such as a changed mapping or a renamed group. The feed compares access before and after
-// every command, so a new cause needs no code here, only a text in directory.LossTexts.
+// every command, so a new cause needs no code here, only a text in directory.LossFormats.
 
-// loseAccess records the teams and roles that people lost by a command. It skips the people whom lose has recorded.
-func (tx *applying) loseAccess(p command.Payload, less []feed.Less) {
-	if _, ends := p.(*command.EndRestored); ends || len(less) == 0 || tx.state.Level() < command.SixthLevel {
+// recordAccessLoss records the teams and roles that people lost by a command. It skips the people whom lose has recorded.
+func (tx *txn) recordAccessLoss(p command.Payload, reductions []feed.AccessReduction) {
+	if _, ends := p.(*command.EndRestored); ends || len(reductions) == 0 || tx.state.Level() < command.SixthLevel {
 		return
 	}
 	slices.Sort(tx.lost)
-	for len(less) > 0 {
-		o := less[0].Organization
-		causes := causes{tx: tx, o: o, payload: p}
-		var takings []directory.Taking // in the order in which they are met
-		people := make(map[directory.Taking][]*directory.User)
-		for ; len(less) > 0 && less[0].Organization == o; less = less[1:] {
-			user := less[0].User
+	for len(reductions) > 0 {
+		o := reductions[0].Organization
+		finder := lossCauseFinder{tx: tx, o: o, payload: p}
+		var steps []directory.LossStep // in the order in which they are met
+		users := make(map[directory.LossStep][]*directory.User)
+		for ; len(reductions) > 0 && reductions[0].Organization == o; reductions = reductions[1:] {
+			user := reductions[0].User
 			if _, known := slices.BinarySearch(tx.lost, user.Number); known {
 				continue
 			}
-			for _, what := range accessOf(&less[0]) {
-				taking := causes.of(user, what)
-				if people[taking] == nil {
-					takings = append(takings, taking)
+			for _, lost := range lostTeamsAndRoles(&reductions[0]) {
+				step := finder.find(user, lost)
+				if users[step] == nil {
+					steps = append(steps, step)
 				}
-				people[taking] = append(people[taking], user)
+				users[step] = append(users[step], user)
 			}
 		}
-		for _, taking := range takings {
-			tx.keepLoss(o, taking, directory.LostAccess, people[taking])
+		for _, step := range steps {
+			tx.appendToLoss(o, step, directory.LostAccess, users[step])
 		}
 	}
 }
 
-// accessOf lists the teams and roles that somebody lost.
-func accessOf(less *feed.Less) (lost []directory.Taking) {
-	if less.Role != "" {
-		lost = append(lost, directory.Taking{Role: less.Role})
+// lostTeamsAndRoles lists the teams and roles that somebody lost.
+func lostTeamsAndRoles(reduction *feed.AccessReduction) (lost []directory.LossStep) {
+	if reduction.Role != "" {
+		lost = append(lost, directory.LossStep{Role: reduction.Role})
 	}
-	for _, role := range less.Roles {
-		lost = append(lost, directory.Taking{Role: role})
+	for _, role := range reduction.Roles {
+		lost = append(lost, directory.LossStep{Role: role})
 	}
-	for _, team := range less.Teams {
-		lost = append(lost, directory.Taking{Team: team.Team, TeamName: team.Name, TeamKey: team.Key, Role: team.Role})
+	for _, team := range reduction.Teams {
+		lost = append(lost, directory.LossStep{Team: team.Team, TeamName: team.Name, TeamKey: team.Key, Role: team.Role})
 	}
 	return lost
 }
 
-// causes finds out why people lose a team or a role.
-type causes struct {
-	tx      *applying
+// lossCauseFinder finds out why people lose a team or a role.
+type lossCauseFinder struct {
+	tx      *txn
 	o       *state.Organization
 	payload command.Payload
 	before  *directory.Rules // where the rules changed
 }
 
-func (c *causes) of(user *directory.User, what directory.Taking) directory.Taking {
-	why := c.tx.cause
+func (c *lossCauseFinder) find(user *directory.User, lost directory.LossStep) directory.LossStep {
+	cause := c.tx.cause
 	switch c.payload.(type) {
 	case *command.PutAccess:
-		why = c.ofRules(user, &what)
+		cause = c.findInMappings(user, &lost)
 	case *command.ChangeGrants:
-		why.Cause = directory.LossByHand
+		cause.Cause = directory.LossManual
 	case *command.DeleteTeam:
-		why.Cause = directory.LossTeamDeleted
+		cause.Cause = directory.LossTeamDeleted
 	}
-	why.Team, why.TeamName, why.TeamKey, why.Role = what.Team, what.TeamName, what.TeamKey, what.Role
-	return why
+	cause.Team, cause.TeamName, cause.TeamKey, cause.Role = lost.Team, lost.TeamName, lost.TeamKey, lost.Role
+	return cause
 }
 
-// ofRules finds the group that gave the team or role under the previous rules.
-func (c *causes) ofRules(user *directory.User, what *directory.Taking) (why directory.Taking) {
+// findInMappings finds the group that gave the team or role under the previous rules.
+func (c *lossCauseFinder) findInMappings(user *directory.User, lost *directory.LossStep) (cause directory.LossStep) {
 	if c.before == nil {
-		before := c.o.AccessBefore()
+		before := c.o.AccessHistory()
 		c.before = directory.NewRules(before[len(before)-1])
 	}
 	access := directory.Derive(c.before, c.o, user, c.tx.now)
-	reasons := access.Why
-	if what.Team != "" {
+	reasons := access.Reasons
+	if lost.Team != "" {
 		reasons = nil
 		for _, team := range access.Teams {
-			if team.ID == what.Team {
-				reasons = team.Why
+			if team.ID == lost.Team {
+				reasons = team.Reasons
 			}
 		}
 	}
-	why.Cause = directory.LossRules
+	cause.Cause = directory.LossRules
 	for _, reason := range reasons {
-		if reason.Kind != directory.ReasonGroup || reason.Role != what.Role {
+		if reason.Kind != directory.ReasonGroup || reason.Role != lost.Role {
 			continue
 		}
 		group, settings := reason.Membership.Group, c.o.Rules().Settings()
-		why.Cause, why.Group, why.GroupName = directory.LossMapping, group.Number, group.DisplayName
-		if what.Team == group.Team && settings.Mode == directory.AccessAuto && !c.o.Rules().Passes(group.DisplayNameKey) {
-			why.Cause, why.Filter = directory.LossFilter, settings.Auto.FilterText()
+		cause.Cause, cause.Group, cause.GroupName = directory.LossMapping, group.Number, group.DisplayName
+		if lost.Team == group.Team && settings.Mode == directory.AccessAuto && !c.o.Rules().MatchesFilter(group.DisplayNameKey) {
+			cause.Cause, cause.Filter = directory.LossFilter, settings.Auto.FilterSummary()
 		}
 		break
 	}
-	return why
+	return cause
 }

@@ -14,92 +14,92 @@ import (
 // a grant. Neither changes what the identity provider has sent.
 
 // restoreLoss skips deactivated and deleted people, and what the provider gave again. Restoring the same twice changes nothing.
-func restoreLoss(tx *applying, o *state.Organization, p *command.RestoreLoss) (command.Result, *directory.Error) {
-	loss, refusal := lossOf(o, p.Loss, p.Users)
+func restoreLoss(tx *txn, o *state.Organization, p *command.RestoreLoss) (command.Result, *directory.Error) {
+	loss, refusal := findLoss(o, p.Loss, p.Users)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
 	if loss.Expired(tx.now) {
-		return command.Result{}, noLoss(p.Loss)
+		return command.Result{}, lossNotFoundError(p.Loss)
 	}
-	places, given := restorable(o, loss, p)
+	memberships, grants := findRestorable(o, loss, p)
 	switch {
-	case o.RestoredCount()+len(places) > directory.MaxRestored:
+	case o.RestoredCount()+len(memberships) > directory.MaxRestored:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d restored memberships stand in an organization", directory.MaxRestored)
-	case len(given) > 0 && o.GrantCount()+len(given) > directory.MaxGrants:
+	case len(grants) > 0 && o.GrantCount()+len(grants) > directory.MaxGrants:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d memberships and roles are given by hand in an organization", directory.MaxGrants)
 	}
 	changed := false
-	for _, place := range places {
-		if _, free := o.Restorable(place); !free && tx.state.Level() >= command.SixthLevel {
+	for _, membership := range memberships {
+		if _, ok := o.RestoreTarget(membership); !ok && tx.state.Level() >= command.SixthLevel {
 			continue // this loop has restored it, or another group in the same place
 		}
 		changed = true
-		tx.state.EndOverrides(o, place.User) // an override without effect must not come back with the membership
-		o.Restore(loss.Seq, place.User, place.Group, tx.since())
+		tx.state.DropStaleOverrides(o, membership.User) // an override without effect must not come back with the membership
+		o.RestoreMembership(loss.Seq, membership.User, membership.Group, tx.membershipStart())
 	}
-	for _, fact := range given {
-		changed = tx.giveBack(o, loss, fact) || changed
+	for _, fact := range grants {
+		changed = tx.restoreAsGrant(o, loss, fact) || changed
 	}
 	if !changed {
 		return command.Result{}, nil
 	}
-	o.ChangeLoss(loss.Seq, func(l *directory.Loss) { l.RestoredBy = tx.actor })
-	tx.tell("loss.restored", fmt.Sprint(p.Loss), "")
-	return tx.changed(loss.Begun), nil
+	o.UpdateLoss(loss.Seq, func(l *directory.Loss) { l.RestoredBy = tx.actor })
+	tx.audit("loss.restored", fmt.Sprint(p.Loss), "")
+	return tx.changedResult(loss.Begun), nil
 }
 
-// restorable finds what a command restores: memberships of groups, and teams and roles to give back as grants.
-func restorable(o *state.Organization, loss *directory.Loss, p *command.RestoreLoss) (places, given []directory.Lost) {
+// findRestorable finds what a command restores: memberships of groups, and teams and roles to give back as grants.
+func findRestorable(o *state.Organization, loss *directory.Loss, p *command.RestoreLoss) (memberships, grants []directory.LossFact) {
 	for _, id := range p.Users {
 		user, ok := o.User(id)
 		if !ok || !user.Active {
 			continue
 		}
-		for fact := range o.LostBy(loss.Seq, user.Number) {
-			taking, _ := o.Taking(loss.Seq, fact.Taking)
-			if !p.Part.Has(loss, fact, taking) {
+		for fact := range o.LossFactsOf(loss.Seq, user.Number) {
+			step, _ := o.LossStep(loss.Seq, fact.Step)
+			if !p.Part.Matches(loss, fact, step) {
 				continue
 			}
 			if fact.Group == directory.LostAccess {
-				given = append(given, fact)
-			} else if group, ok := o.Restorable(fact); ok && o.Rules().Provisions(user) {
-				places = append(places, directory.Lost{User: fact.User, Group: group})
+				grants = append(grants, fact)
+			} else if group, ok := o.RestoreTarget(fact); ok && o.Rules().GroupsApplyTo(user) {
+				memberships = append(memberships, directory.LossFact{User: fact.User, Group: group})
 			}
 		}
 	}
-	return places, given
+	return memberships, grants
 }
 
-// giveBack gives somebody a lost team or role as a grant, and reports whether it was missing and could be given.
-func (tx *applying) giveBack(o *state.Organization, loss *directory.Loss, fact directory.Lost) bool {
-	taking, ok := o.Taking(loss.Seq, fact.Taking)
-	user, there := o.UserByNumber(fact.User)
-	if !ok || !there || taking.Held(o.Access(user, tx.now)) {
+// restoreAsGrant gives somebody a lost team or role as a grant, and reports whether it was missing and could be given.
+func (tx *txn) restoreAsGrant(o *state.Organization, loss *directory.Loss, fact directory.LossFact) bool {
+	step, ok := o.LossStep(loss.Seq, fact.Step)
+	user, userExists := o.UserByNumber(fact.User)
+	if !ok || !userExists || step.IsCoveredBy(o.Access(user, tx.now)) {
 		return false
 	}
-	if taking.Team == "" && tx.roleKnown("role", taking.Role) != nil {
+	if step.Team == "" && tx.checkRoleExists("role", step.Role) != nil {
 		return false
 	}
-	if _, kept := o.KeptTeam(taking.Team); !kept && taking.Team != "" {
-		if o.KeptTeamCount() >= directory.MaxTeams {
+	if _, stored := o.StoredTeam(step.Team); !stored && step.Team != "" {
+		if o.StoredTeamCount() >= directory.MaxTeams {
 			return false
 		}
-		tx.keepTeam(o, taking.Team)
-		if _, kept := o.KeptTeam(taking.Team); !kept {
+		tx.ensureTeamStored(o, step.Team)
+		if _, stored := o.StoredTeam(step.Team); !stored {
 			o.PutTeam(&directory.Team{
-				ID: taking.Team, TeamFields: directory.TeamFields{Name: taking.TeamName}, NameKey: taking.TeamKey, Created: tx.now, Modified: tx.now, Version: tx.seq,
+				ID: step.Team, TeamFields: directory.TeamFields{Name: step.TeamName}, NameKey: step.TeamKey, Created: tx.now, Modified: tx.now, Version: tx.seq,
 			})
 		}
 	}
 	tx.state.PutGrant(o, &directory.Grant{
-		User: fact.User, Team: taking.Team, Role: taking.Role, Converted: true, Created: tx.now, Actor: tx.actor, Loss: loss.Seq,
+		User: fact.User, Team: step.Team, Role: step.Role, Converted: true, Created: tx.now, Actor: tx.actor, Loss: loss.Seq,
 	})
 	return true
 }
 
-func endRestored(tx *applying, o *state.Organization, p *command.EndRestored) (command.Result, *directory.Error) {
-	loss, refusal := lossOf(o, p.Loss, p.Users)
+func endRestored(tx *txn, o *state.Organization, p *command.EndRestored) (command.Result, *directory.Error) {
+	loss, refusal := findLoss(o, p.Loss, p.Users)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -113,56 +113,56 @@ func endRestored(tx *applying, o *state.Organization, p *command.EndRestored) (c
 			}
 			number = deleted.User.Number
 		}
-		changed = o.EndRestoredFrom(loss.Seq, number) || changed
-		changed = tx.state.EndGiven(o, loss.Seq, number, func(*directory.Grant) bool { return true }) || changed
-		tx.state.EndOverrides(o, number)
+		changed = o.RemoveRestoredFromLoss(loss.Seq, number) || changed
+		changed = tx.state.DropRestoredGrants(o, loss.Seq, number, func(*directory.Grant) bool { return true }) || changed
+		tx.state.DropStaleOverrides(o, number)
 	}
 	if !changed {
 		return command.Result{}, nil
 	}
-	tx.tell("loss.restore_ended", fmt.Sprint(p.Loss), "")
-	return tx.changed(loss.Begun), nil
+	tx.audit("loss.restore_ended", fmt.Sprint(p.Loss), "")
+	return tx.changedResult(loss.Begun), nil
 }
 
-// endGiven drops a grant that gave something back once a group gives the same, so that the access ends when the group takes it.
-func (tx *applying) endGiven() {
-	if o, ok := tx.state.Organization(tx.organizationID); !ok || !o.HasGiven() {
+// dropRedundantRestoredGrants drops a grant that gave something back once a group gives the same, so that the access ends when the group takes it.
+func (tx *txn) dropRedundantRestoredGrants() {
+	if o, ok := tx.state.Organization(tx.organizationID); !ok || !o.HasRestoredGrants() {
 		return // as nearly always
 	}
-	for _, o := range tx.state.Changed() {
+	for _, o := range tx.state.ChangedOrganizations() {
 		for _, number := range slices.Sorted(maps.Keys(o.Changes().People)) {
 			if user, ok := o.UserByNumber(number); ok {
 				access := o.Access(user, tx.now)
-				tx.state.EndGiven(o, 0, number, func(grant *directory.Grant) bool { return byGroup(&access, grant) })
+				tx.state.DropRestoredGrants(o, 0, number, func(grant *directory.Grant) bool { return isCoveredByGroup(&access, grant) })
 			}
 		}
 	}
 }
 
-// byGroup reports whether a group gives somebody what a grant does, or more.
-func byGroup(access *directory.Access, grant *directory.Grant) bool {
-	gives := func(why directory.Reason) bool {
-		return why.Kind == directory.ReasonGroup && (why.Role == grant.Role || grant.Role.Rank() > 0 && why.Role.Rank() > grant.Role.Rank())
+// isCoveredByGroup reports whether a group gives somebody what a grant does, or more.
+func isCoveredByGroup(access *directory.Access, grant *directory.Grant) bool {
+	covers := func(reason directory.Reason) bool {
+		return reason.Kind == directory.ReasonGroup && (reason.Role == grant.Role || grant.Role.Rank() > 0 && reason.Role.Rank() > grant.Role.Rank())
 	}
 	if grant.Team == "" {
-		return slices.ContainsFunc(access.Why, gives)
+		return slices.ContainsFunc(access.Reasons, covers)
 	}
 	return slices.ContainsFunc(access.Teams, func(team directory.TeamAccess) bool {
-		return team.ID == grant.Team && slices.ContainsFunc(team.Why, gives)
+		return team.ID == grant.Team && slices.ContainsFunc(team.Reasons, covers)
 	})
 }
 
-func lossOf(o *state.Organization, seq uint64, users []directory.ResourceID) (*directory.Loss, *directory.Error) {
+func findLoss(o *state.Organization, seq uint64, users []directory.ResourceID) (*directory.Loss, *directory.Error) {
 	if len(users) > directory.MaxLossBatch {
 		return nil, directory.Errorf(directory.KindTooLarge, "users", "at most %d people at a time", directory.MaxLossBatch)
 	}
 	loss, ok := o.Loss(seq)
 	if !ok {
-		return nil, noLoss(seq)
+		return nil, lossNotFoundError(seq)
 	}
 	return loss, nil
 }
 
-func noLoss(seq uint64) *directory.Error {
+func lossNotFoundError(seq uint64) *directory.Error {
 	return directory.Errorf(directory.KindNotFound, "", "there is no loss %d", seq)
 }

@@ -8,18 +8,18 @@ import (
 	"domicile/fsm/state"
 )
 
-// message leaves something to be delivered; position and time are the command's, and the organization where none is named. An import mails nobody.
-func (tx *applying) message(e directory.Message) {
+// enqueueMessage leaves something to be delivered; position and time are the command's, and the organization where none is named. An import mails nobody.
+func (tx *txn) enqueueMessage(m directory.Message) {
 	if tx.importing {
 		return
 	}
-	if e.Organization == "" {
-		e.Organization = tx.organizationID
+	if m.Organization == "" {
+		m.Organization = tx.organizationID
 	}
-	tx.state.AddMessage(e)
+	tx.state.AddMessage(m)
 }
 
-func ackMessages(tx *applying, p *command.AckMessages) (command.Result, *directory.Error) {
+func ackMessages(tx *txn, p *command.AckMessages) (command.Result, *directory.Error) {
 	if len(p.IDs) > command.MaxMessageIDs {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "ids", "at most %d errands at once", command.MaxMessageIDs)
 	}
@@ -31,7 +31,7 @@ func ackMessages(tx *applying, p *command.AckMessages) (command.Result, *directo
 }
 
 // remindSecret leaves the connection's version as it is, because sign-ins under way count on it.
-func remindSecret(tx *applying, o *state.Organization, p *command.RemindSecret) (command.Result, *directory.Error) {
+func remindSecret(tx *txn, o *state.Organization, p *command.RemindSecret) (command.Result, *directory.Error) {
 	connection, ok := o.Connection(p.Connection)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no connection %q", p.Connection)
@@ -44,7 +44,7 @@ func remindSecret(tx *applying, o *state.Organization, p *command.RemindSecret) 
 	next.Reminded = p.Stage
 	tx.state.PutConnection(o, &next)
 	expires := time.UnixMicro(int64(connection.SecretExpires)).UTC()
-	tx.message(directory.Message{
+	tx.enqueueMessage(directory.Message{
 		Kind: directory.MessageSecret, Subject: string(connection.ID), Detail: expires.Format(time.RFC3339),
 	})
 	result.Changed = true

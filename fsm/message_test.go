@@ -10,7 +10,7 @@ import (
 
 func TestRemindSecret(t *testing.T) {
 	const day = directory.Time(86_400_000_000)
-	l := second(t, 0)
+	l := newSessionLedger(t, 0)
 	put := func(expires directory.Time) {
 		l.do("acme", &command.PutConnection{
 			ID: "connection", Issuer: "https://idp.example", ClientID: "client", Enabled: true, SecretExpires: expires,
@@ -20,8 +20,8 @@ func TestRemindSecret(t *testing.T) {
 	remind := func(stage uint8) bool {
 		return l.do("acme", &command.RemindSecret{Connection: "connection", Stage: stage}).Changed
 	}
-	l.refuse("nowhere", &command.RemindSecret{Connection: "connection", Stage: 1}, directory.KindNotFound)
-	l.refuse("acme", &command.RemindSecret{Connection: "other", Stage: 1}, directory.KindNotFound)
+	l.mustReject("nowhere", &command.RemindSecret{Connection: "connection", Stage: 1}, directory.KindNotFound)
+	l.mustReject("acme", &command.RemindSecret{Connection: "other", Stage: 1}, directory.KindNotFound)
 	if remind(1) {
 		t.Error("a secret that does not expire is reminded of")
 	}
@@ -42,11 +42,11 @@ func TestRemindSecret(t *testing.T) {
 	if remind(4) {
 		t.Error("a reminder about the secret before is sent for the next one")
 	}
-	l.sound()
+	l.checkAndRestore()
 }
 
-// delivered acknowledges all that wait.
-func delivered(l *ledger) {
+// ackAllMessages acknowledges all that wait.
+func ackAllMessages(l *ledger) {
 	var ids []directory.MessageID
 	for message := range l.fsm.View().Messages() {
 		ids = append(ids, directory.MessageID{Seq: message.Seq, Ordinal: message.Ordinal})
@@ -55,10 +55,10 @@ func delivered(l *ledger) {
 }
 
 func TestAckMessages(t *testing.T) {
-	l := second(t, 0)
-	delivered(l)
+	l := newSessionLedger(t, 0)
+	ackAllMessages(l)
 	for n := range 3 {
-		l.do("acme", l.passkey("root@acme.example", n))
+		l.do("acme", l.putPasskeyCommand("root@acme.example", n))
 	}
 	waiting := slices.Collect(l.fsm.View().Messages())
 	id := func(n int) directory.MessageID {
@@ -74,9 +74,9 @@ func TestAckMessages(t *testing.T) {
 	if len(left) != 2 || left[0] != waiting[0] || left[1] != waiting[2] {
 		t.Errorf("left are %+v", left)
 	}
-	l.refuse("", &command.AckMessages{IDs: make([]directory.MessageID, command.MaxMessageIDs+1)}, directory.KindTooLarge)
-	l.sound()
-	l.now = waiting[0].At + directory.MessageLife
+	l.mustReject("", &command.AckMessages{IDs: make([]directory.MessageID, command.MaxMessageIDs+1)}, directory.KindTooLarge)
+	l.checkAndRestore()
+	l.now = waiting[0].At + directory.MessageTTL
 	l.do("", &command.AckMessages{})
 	if n := l.fsm.View().MessageCount(); n != 0 {
 		t.Errorf("%d messages after their time", n)
@@ -85,14 +85,14 @@ func TestAckMessages(t *testing.T) {
 
 // Several messages of one command have a position each, and so have those of a sweep, which is of the command before it.
 func TestMessages_positions(t *testing.T) {
-	l := second(t, 1)
-	delivered(l)
+	l := newSessionLedger(t, 1)
+	ackAllMessages(l)
 	for n := range 3 {
-		l.do("acme", l.detailed(0, n))
-		l.do("acme", l.join(n, "told", n))
+		l.do("acme", l.detailedSignIn(0, n))
+		l.do("acme", l.joinSessionCommand(n, "told", n))
 	}
 	ended := l.do("acme", &command.EndSessions{ID: "session-0"})
-	l.fsm = reborn(t, l.fsm)
+	l.fsm = cloneViaSnapshot(t, l.fsm)
 	l.now += 600_000_000
 	l.do("acme", &command.CloseSession{})
 	var ids []directory.MessageID
@@ -102,5 +102,5 @@ func TestMessages_positions(t *testing.T) {
 	if want := []directory.MessageID{{Seq: ended.Seq}, {Seq: ended.Seq, Ordinal: 1}, {Seq: ended.Seq, Ordinal: 2}}; !slices.Equal(ids, want) {
 		t.Errorf("ids %v, want %v", ids, want)
 	}
-	l.sound()
+	l.checkAndRestore()
 }

@@ -11,8 +11,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// modelLife is the model's large changes, sync log and deleted users of an organization.
-type modelLife struct {
+// modelLifecycle is the model's large changes, sync log and deleted users of an organization.
+type modelLifecycle struct {
 	staged  map[directory.ChangeID]directory.StagedChange // all parts in one
 	deleted map[directory.ResourceID]modelDeleted
 	sync    []directory.SyncRow // oldest first
@@ -24,33 +24,33 @@ type modelDeleted struct {
 	user directory.User
 }
 
-func newModelLife() modelLife {
-	return modelLife{
+func newModelLifecycle() modelLifecycle {
+	return modelLifecycle{
 		staged: make(map[directory.ChangeID]directory.StagedChange), deleted: make(map[directory.ResourceID]modelDeleted),
 	}
 }
 
-func (l *modelLife) sweep(now directory.Time) {
+func (l *modelLifecycle) sweep(now directory.Time) {
 	maps.DeleteFunc(l.staged, func(_ directory.ChangeID, c directory.StagedChange) bool { return c.Expires <= now })
 	maps.DeleteFunc(l.deleted, func(_ directory.ResourceID, d modelDeleted) bool { return d.Expires != 0 && d.Expires <= now })
 }
 
-// noted applies a command and writes its note.
-func (m *model) noted(c command.Command) command.Result {
-	before := m.about(c)
+// applyAndLog applies a command and writes its note.
+func (m *model) applyAndLog(c command.Command) command.Result {
+	before := m.syncRowFor(c)
 	result := m.dispatch(c.Organization, c.Payload)
 	o := m.orgs[c.Organization]
 	if appended, ok := c.Payload.(*command.AppendSyncLog); ok {
-		m.append(o, c.Actor, appended.Rows)
+		m.appendSyncRows(o, c.Actor, appended.Rows)
 	}
 	switch payload := c.Payload.(type) {
 	case *command.DeleteUser:
-		if kept, ok := o.deleted[payload.ID]; ok {
-			kept.Actor = c.Actor
-			o.deleted[payload.ID] = kept
+		if deleted, ok := o.deleted[payload.ID]; ok {
+			deleted.Actor = c.Actor
+			o.deleted[payload.ID] = deleted
 		}
 	case *command.RestoreUser, *command.CreateUser, *command.ReplaceUser, *command.CreateGroup, *command.UpdateGroup, *command.ConvertUsers:
-		before = m.about(c)
+		before = m.syncRowFor(c)
 	}
 	if c.Note == nil || o == nil {
 		return result
@@ -64,8 +64,8 @@ func (m *model) noted(c command.Command) command.Result {
 	return result
 }
 
-// about returns what a row of the sync log says about the resource of a command, as it is now.
-func (m *model) about(c command.Command) (row directory.SyncRow) {
+// syncRowFor returns what a row of the sync log says about the resource of a command, as it is now.
+func (m *model) syncRowFor(c command.Command) (row directory.SyncRow) {
 	o := m.orgs[c.Organization]
 	if o == nil {
 		return row
@@ -108,7 +108,7 @@ func (m *model) about(c command.Command) (row directory.SyncRow) {
 	return row
 }
 
-func (m *model) append(o *modelOrg, actor string, rows []directory.SyncRow) {
+func (m *model) appendSyncRows(o *modelOrg, actor string, rows []directory.SyncRow) {
 	for i, row := range rows {
 		row.Seq, row.Ordinal, row.At = m.seq, uint32(i), min(row.At, m.at)
 		if row.Actor == "" {
@@ -122,7 +122,7 @@ func (m *model) append(o *modelOrg, actor string, rows []directory.SyncRow) {
 	}
 }
 
-func (m *model) lifecycle(o *modelOrg, payload command.Payload) command.Result {
+func (m *model) applyLifecycle(o *modelOrg, payload command.Payload) command.Result {
 	switch p := payload.(type) {
 	case *command.StageMembers:
 		return m.stage(o, p)
@@ -130,21 +130,21 @@ func (m *model) lifecycle(o *modelOrg, payload command.Payload) command.Result {
 		if len(p.Rows) == 0 {
 			return command.Result{}
 		}
-		return m.done(m.at)
+		return m.changedResult(m.at)
 	case *command.MarkNotified:
-		deny(p.Failures > o.counts.Failures, directory.KindInvalid)
+		rejectIf(p.Failures > o.counts.Failures, directory.KindInvalid)
 		if p.Failures <= o.counts.Notified {
 			return command.Result{}
 		}
 		o.counts.Notified, o.counts.NotifiedAt = p.Failures, m.at
-		return m.done(m.at)
+		return m.changedResult(m.at)
 	case *command.RestoreUser:
 		return m.restore(o, p.ID)
 	case *command.EraseUser:
 		deleted, ok := o.deleted[p.ID]
-		deny(!ok, directory.KindNotFound)
+		rejectIf(!ok, directory.KindNotFound)
 		delete(o.deleted, p.ID)
-		return m.done(deleted.user.Created)
+		return m.changedResult(deleted.user.Created)
 	case *command.ConvertUsers:
 		return m.convert(o, p)
 	}
@@ -152,14 +152,14 @@ func (m *model) lifecycle(o *modelOrg, payload command.Payload) command.Result {
 }
 
 func (m *model) stage(o *modelOrg, p *command.StageMembers) command.Result {
-	deny(p.Change == directory.ChangeID{}, directory.KindInvalid)
+	rejectIf(p.Change == directory.ChangeID{}, directory.KindInvalid)
 	change := o.staged[p.Change]
 	part := directory.StagedPart{}
 	if len(change.Parts) > 0 {
 		part = change.Parts[0]
 	}
 	for _, id := range p.Add {
-		deny(!o.has(id), directory.KindInvalid)
+		rejectIf(!o.has(id), directory.KindInvalid)
 		part.Add = append(part.Add, o.number(id))
 	}
 	for _, id := range p.Remove {
@@ -169,7 +169,7 @@ func (m *model) stage(o *modelOrg, p *command.StageMembers) command.Result {
 	}
 	change.Parts, change.Expires = []directory.StagedPart{part}, m.at+120_000_000
 	o.staged[p.Change] = change
-	return m.done(m.at)
+	return m.changedResult(m.at)
 }
 
 func (o *modelOrg) number(id directory.ResourceID) directory.Number {
@@ -185,7 +185,7 @@ func (o *modelOrg) stagedIDs(change directory.ChangeID) (add, remove []directory
 		return nil, nil
 	}
 	staged, ok := o.staged[change]
-	deny(!ok, directory.KindStale)
+	rejectIf(!ok, directory.KindStale)
 	return o.ids(staged.Parts[0].Add), o.ids(staged.Parts[0].Remove)
 }
 
@@ -203,33 +203,33 @@ func (o *modelOrg) ids(numbers []directory.Number) (ids []directory.ResourceID) 
 	return ids
 }
 
-func (o *modelOrg) taken(id directory.ResourceID) bool {
+func (o *modelOrg) isIDTaken(id directory.ResourceID) bool {
 	_, deleted := o.deleted[id]
 	return deleted || o.has(id)
 }
 
-// keep keeps a user that is about to be deleted.
-func (m *model) keep(o *modelOrg, u directory.User) {
-	kept := modelDeleted{user: u}
-	kept.Organization, kept.Seq, kept.Deleted = o.record.ID, m.seq, m.at
+// retainDeleted keeps a user that is about to be deleted.
+func (m *model) retainDeleted(o *modelOrg, u directory.User) {
+	deleted := modelDeleted{user: u}
+	deleted.Organization, deleted.Seq, deleted.Deleted = o.record.ID, m.seq, m.at
 	if o.record.DeletePolicy == directory.PolicyDelete {
-		kept.Expires = m.at + 30*24*3600*1_000_000
+		deleted.Expires = m.at + 30*24*3600*1_000_000
 	}
 	for pair := range o.members {
 		if pair.member == u.ID {
-			kept.Groups = append(kept.Groups, o.groups[pair.group].Number)
+			deleted.Groups = append(deleted.Groups, o.groups[pair.group].Number)
 		}
 	}
-	slices.Sort(kept.Groups)
-	o.deleted[u.ID] = kept
+	slices.Sort(deleted.Groups)
+	o.deleted[u.ID] = deleted
 }
 
 func (m *model) restore(o *modelOrg, id directory.ResourceID) command.Result {
 	deleted, ok := o.deleted[id]
-	deny(!ok, directory.KindNotFound)
+	rejectIf(!ok, directory.KindNotFound)
 	u := deleted.user
 	for _, other := range o.users {
-		deny(other.UserNameKey == u.UserNameKey, directory.KindConflict)
+		rejectIf(other.UserNameKey == u.UserNameKey, directory.KindConflict)
 	}
 	delete(o.deleted, id)
 	u.Modified, u.Version = m.at, m.seq
@@ -240,14 +240,14 @@ func (m *model) restore(o *modelOrg, id directory.ResourceID) command.Result {
 		o.groups[group] = g
 		o.members[modelMember{group, id}] = true
 	}
-	return m.done(u.Created)
+	return m.changedResult(u.Created)
 }
 
 func (m *model) convert(o *modelOrg, p *command.ConvertUsers) command.Result {
-	deny(p.To != directory.SourceSCIM && p.To != directory.SourceInvited, directory.KindInvalid)
+	rejectIf(p.To != directory.SourceSCIM && p.To != directory.SourceInvited, directory.KindInvalid)
 	for _, id := range p.IDs {
 		u, ok := o.users[id]
-		deny(!ok || u.Source == directory.SourceRoot, directory.KindInvalid)
+		rejectIf(!ok || u.Source == directory.SourceRoot, directory.KindInvalid)
 	}
 	changed := false
 	for _, id := range p.IDs {
@@ -261,7 +261,7 @@ func (m *model) convert(o *modelOrg, p *command.ConvertUsers) command.Result {
 	if !changed {
 		return command.Result{}
 	}
-	return m.done(m.at)
+	return m.changedResult(m.at)
 }
 
 func (m *model) touchGroupsOf(o *modelOrg, member directory.ResourceID) {
@@ -284,35 +284,35 @@ func (m *model) rename(o *modelOrg) command.Result {
 		names[u.UserNameKey]++
 	}
 	for _, n := range names {
-		deny(n > 1, directory.KindConflict)
+		rejectIf(n > 1, directory.KindConflict)
 	}
 	if maps.EqualFunc(next, o.users, func(a, b directory.User) bool { return a.Version == b.Version }) {
 		return command.Result{}
 	}
 	o.users = next
-	return m.done(m.at)
+	return m.changedResult(m.at)
 }
 
-func (o *modelOrg) compareLife(d *state.Organization) error {
+func (o *modelOrg) compareLifecycle(d *state.Organization) error {
 	changes, numbers := d.StagedCounts()
 	if changes != len(o.staged) {
 		return fmt.Errorf("%d staged changes, the model has %d", changes, len(o.staged))
 	}
 	for id, want := range o.staged {
-		got, ok := d.Staged(id)
+		got, ok := d.StagedChange(id)
 		if !ok || got.Expires != want.Expires {
 			return fmt.Errorf("staged change %x is %+v, the model's %+v", id, got, want)
 		}
-		numbers -= got.Numbers()
+		numbers -= got.MemberCount()
 	}
 	if numbers != 0 {
 		return fmt.Errorf("%d staged numbers too many", numbers)
 	}
 	deleted := make(map[directory.ResourceID]modelDeleted)
 	for found := range d.DeletedUsers() {
-		kept := modelDeleted{DeletedUser: *found, user: *found.User}
-		kept.User = nil
-		deleted[found.User.ID] = kept
+		got := modelDeleted{DeletedUser: *found, user: *found.User}
+		got.User = nil
+		deleted[found.User.ID] = got
 	}
 	var rows []directory.SyncRow
 	for row := range d.SyncLog() {

@@ -15,7 +15,7 @@ import (
 
 // modelSigning is the model's messages and applications of the region.
 type modelSigning struct {
-	messages     []directory.Message // in any order within a seq, see learnMessages
+	messages     []directory.Message // in any order within a seq, see compareMessages
 	applications map[directory.ApplicationID]directory.Application
 }
 
@@ -23,23 +23,23 @@ func newModelSigning() modelSigning {
 	return modelSigning{applications: make(map[directory.ApplicationID]directory.Application)}
 }
 
-// over reports whether a session is past its life or its idleness.
-func (m *model) over(s directory.Session) bool {
+// isExpired reports whether a session is past its life or its idleness.
+func (m *model) isExpired(s directory.Session) bool {
 	used := max(s.Seen, s.Created)
 	return s.Expires <= m.at || s.Idle > 0 && used+s.Idle <= m.at
 }
 
 // endSessions ends the sessions that match, and tells the applications that know of them.
-func (m *model) endSessions(which func(directory.Session) bool) (ended int) {
+func (m *model) endSessions(match func(directory.Session) bool) (ended int) {
 	for hash, s := range m.sessions {
-		if !which(s) {
+		if !match(s) {
 			continue
 		}
 		delete(m.sessions, hash)
 		ended++
 		for _, id := range s.Applications {
 			if application, ok := m.applications[id]; ok && application.BackChannelURI != "" {
-				m.message(directory.Message{
+				m.queueMessage(directory.Message{
 					Kind: directory.MessageLogout, Organization: s.Organization, Application: id, Subject: string(s.User), Detail: string(s.ID),
 				})
 			}
@@ -48,20 +48,20 @@ func (m *model) endSessions(which func(directory.Session) bool) (ended int) {
 	return ended
 }
 
-func (m *model) message(e directory.Message) {
+func (m *model) queueMessage(e directory.Message) {
 	e.Seq, e.At = m.seq, m.at
 	m.messages = append(m.messages, e)
 }
 
-// once consumes what may be used once, unless something later denies the command.
-func (m *model) once(hash directory.Hash, expires directory.Time) {
+// checkSingleUse consumes what may be used once, unless something later denies the command.
+func (m *model) checkSingleUse(hash directory.Hash, expires directory.Time) {
 	_, used := m.transactions[hash]
-	deny(used, directory.KindReplayed)
-	deny(expires < m.at, directory.KindUnauthenticated)
+	rejectIf(used, directory.KindReplayed)
+	rejectIf(expires < m.at, directory.KindUnauthenticated)
 }
 
-// signingRegion applies what has no organization.
-func (m *model) signingRegion(payload command.Payload) command.Result {
+// applyRegionCommand applies what has no organization.
+func (m *model) applyRegionCommand(payload command.Payload) command.Result {
 	switch p := payload.(type) {
 	case *command.TouchSessions:
 		changed := false
@@ -91,53 +91,53 @@ func (m *model) signingRegion(payload command.Payload) command.Result {
 			Version:           m.seq,
 			ApplicationFields: directory.ApplicationFields{Name: p.Name, RedirectURIs: p.RedirectURIs, LogoutURIs: p.LogoutURIs, BackChannelURI: p.BackChannelURI},
 		}
-		old, had := m.applications[p.ID]
-		deny(had && p.ExpectVersion == 0, directory.KindConflict)
-		deny(had && p.ExpectVersion != old.Version, directory.KindStale)
-		deny(!had && p.ExpectVersion != 0, directory.KindNotFound)
-		if had {
+		old, existed := m.applications[p.ID]
+		rejectIf(existed && p.ExpectVersion == 0, directory.KindConflict)
+		rejectIf(existed && p.ExpectVersion != old.Version, directory.KindStale)
+		rejectIf(!existed && p.ExpectVersion != 0, directory.KindNotFound)
+		if existed {
 			next.Created = old.Created
 		}
 		m.applications[p.ID] = next
-		return m.done(next.Created)
+		return m.changedResult(next.Created)
 	}
 	p := payload.(*command.DeleteApplication)
-	old, had := m.applications[p.ID]
-	deny(!had, directory.KindNotFound)
+	old, existed := m.applications[p.ID]
+	rejectIf(!existed, directory.KindNotFound)
 	delete(m.applications, p.ID)
-	return m.done(old.Created)
+	return m.changedResult(old.Created)
 }
 
-// signing applies what is of an organization.
-func (m *model) signing(id directory.OrganizationID, o *modelOrg, payload command.Payload) command.Result {
+// applySessionCommand applies what is of an organization.
+func (m *model) applySessionCommand(id directory.OrganizationID, o *modelOrg, payload command.Payload) command.Result {
 	switch p := payload.(type) {
 	case *command.EndSessions:
-		return m.end(id, p)
+		return m.applyEndSessions(id, p)
 	case *command.JoinSession:
-		return m.join(id, p)
+		return m.joinSession(id, p)
 	case *command.PutSetupLink, *command.PutPasskey, *command.DeletePasskey, *command.PutRecovery, *command.DeleteCredentials:
-		return m.credentials(id, o, payload)
+		return m.applyCredentialsCommand(id, o, payload)
 	case *command.OpenLocalSession:
 		return m.openLocal(id, o, p)
 	}
 	p := payload.(*command.DeleteLink)
 	identity := modelIdentity{p.Connection, p.Issuer, p.Subject}
 	user, ok := o.links[identity]
-	deny(!ok, directory.KindNotFound)
+	rejectIf(!ok, directory.KindNotFound)
 	delete(o.links, identity)
 	m.endSessions(func(s directory.Session) bool {
 		return s.Organization == id && s.User == user && s.Connection == p.Connection
 	})
-	return m.done(o.tied[identity])
+	return m.changedResult(o.linkedAt[identity])
 }
 
-func (m *model) end(id directory.OrganizationID, p *command.EndSessions) command.Result {
+func (m *model) applyEndSessions(id directory.OrganizationID, p *command.EndSessions) command.Result {
 	once := p.Once != directory.Hash{}
 	if once {
-		m.once(p.Once, p.OnceExpiry)
+		m.checkSingleUse(p.Once, p.OnceExpiry)
 	}
-	deny(p.Connection == "" && p.Subject+p.ProviderSID != "", directory.KindInvalid)
-	deny(p.All == (p.ID != "" || p.User != "" || p.Connection != ""), directory.KindInvalid)
+	rejectIf(p.Connection == "" && p.Subject+p.ProviderSID != "", directory.KindInvalid)
+	rejectIf(p.All == (p.ID != "" || p.User != "" || p.Connection != ""), directory.KindInvalid)
 	matches := func(want, got string) bool { return want == "" || want == got }
 	ended := m.endSessions(func(s directory.Session) bool {
 		return s.Organization == id && matches(string(p.ID), string(s.ID)) && matches(string(p.User), string(s.User)) &&
@@ -149,113 +149,113 @@ func (m *model) end(id directory.OrganizationID, p *command.EndSessions) command
 	if !once && ended == 0 {
 		return command.Result{}
 	}
-	return m.done(m.at)
+	return m.changedResult(m.at)
 }
 
-func (m *model) join(id directory.OrganizationID, p *command.JoinSession) command.Result {
-	m.once(p.Code, p.CodeExpiry)
+func (m *model) joinSession(id directory.OrganizationID, p *command.JoinSession) command.Result {
+	m.checkSingleUse(p.Code, p.CodeExpiry)
 	s, ok := m.sessions[p.Session]
-	deny(!ok || s.Organization != id || m.over(s), directory.KindUnauthenticated)
+	rejectIf(!ok || s.Organization != id || m.isExpired(s), directory.KindUnauthenticated)
 	_, ok = m.applications[p.Application]
-	deny(!ok, directory.KindNotFound)
+	rejectIf(!ok, directory.KindNotFound)
 	m.transactions[p.Code] = p.CodeExpiry
 	if !slices.Contains(s.Applications, p.Application) {
 		s.Applications = append(slices.Clone(s.Applications), p.Application)
 		m.sessions[p.Session] = s
 	}
-	return m.done(s.Created)
+	return m.changedResult(s.Created)
 }
 
-func (m *model) credentials(id directory.OrganizationID, o *modelOrg, payload command.Payload) command.Result {
+func (m *model) applyCredentialsCommand(id directory.OrganizationID, o *modelOrg, payload command.Payload) command.Result {
 	var c directory.Credentials
 	change := func(email, handle string) {
-		deny(!strings.Contains(email, "@"), directory.KindInvalid)
-		owner, known := o.holder(email)
-		deny(!known, directory.KindForbidden)
+		rejectIf(!strings.Contains(email, "@"), directory.KindInvalid)
+		owner, known := o.lookupAddress(email)
+		rejectIf(!known, directory.KindForbidden)
 		var ok bool
 		if c, ok = o.credentials[email]; ok {
 			return
 		}
 		for _, org := range m.orgs {
 			for _, other := range org.credentials {
-				deny(other.Handle == handle, directory.KindConflict)
+				rejectIf(other.Handle == handle, directory.KindConflict)
 			}
 		}
 		c = directory.Credentials{Organization: id, Email: email, User: owner, Handle: handle, Created: m.at}
 	}
-	follow := func(by command.Setup) {
+	useLink := func(by command.Setup) {
 		var expires directory.Time
 		for _, link := range c.Links {
 			if link.Hash == by.Link {
 				expires = link.Expires
 			}
 		}
-		deny(by.Link != directory.Hash{} && expires <= m.at, directory.KindStale)
+		rejectIf(by.Link != directory.Hash{} && expires <= m.at, directory.KindStale)
 		c.Links = nil
 		if by.Link != (directory.Hash{}) && by.Next != (directory.Hash{}) {
-			c.Links = []directory.SetupLink{{Hash: by.Next, Expires: expires}}
+			c.Links = []directory.EnrollmentLink{{Hash: by.Next, Expires: expires}}
 		}
 	}
 	switch p := payload.(type) {
 	case *command.PutSetupLink:
-		deny(p.Hash == directory.Hash{} || p.Expires <= m.at, directory.KindInvalid)
+		rejectIf(p.Hash == directory.Hash{} || p.Expires <= m.at, directory.KindInvalid)
 		change(p.Email, p.Handle)
-		var links []directory.SetupLink
-		for _, link := range append(slices.Clone(c.Links), directory.SetupLink{Hash: p.Hash, Expires: p.Expires}) {
+		var links []directory.EnrollmentLink
+		for _, link := range append(slices.Clone(c.Links), directory.EnrollmentLink{Hash: p.Hash, Expires: p.Expires}) {
 			if link.Expires > m.at && (link.Hash != p.Hash || link.Expires == p.Expires) {
 				links = append(links, link)
 			}
 		}
-		if len(links) > directory.MaxSetupLinks {
+		if len(links) > directory.MaxEnrollmentLinks {
 			links = links[1:]
 		}
 		c.Links = links
 		m.putCredentials(o, c)
-		return m.done(c.Created)
+		return m.changedResult(c.Created)
 	case *command.PutPasskey:
 		change(p.Email, p.Handle)
-		follow(p.Setup)
+		useLink(p.Setup)
 		for _, org := range m.orgs {
 			for _, other := range org.credentials {
-				deny(keyAt(other, p.ID) >= 0, directory.KindConflict)
+				rejectIf(modelPasskeyIndex(other, p.ID) >= 0, directory.KindConflict)
 			}
 		}
-		deny(len(c.Passkeys) == directory.MaxPasskeys, directory.KindTooLarge)
+		rejectIf(len(c.Passkeys) == directory.MaxPasskeys, directory.KindTooLarge)
 		passkey := p.Passkey
 		passkey.Created = m.at
 		c.Passkeys = append(slices.Clone(c.Passkeys), passkey)
 	case *command.DeletePasskey:
 		c = o.credentials[p.Email]
-		at := keyAt(c, p.ID)
-		deny(at < 0, directory.KindNotFound)
+		at := modelPasskeyIndex(c, p.ID)
+		rejectIf(at < 0, directory.KindNotFound)
 		c.Passkeys = slices.Delete(slices.Clone(c.Passkeys), at, at+1)
 		c.Links = nil
 	case *command.DeleteCredentials:
 		var ok bool
 		c, ok = o.credentials[p.Email]
-		deny(!ok, directory.KindNotFound)
-		m.endLocal(id, o, c)
+		rejectIf(!ok, directory.KindNotFound)
+		m.endLocalSessions(id, o, c)
 		c.Passkeys, c.Recovery, c.Links = nil, nil, nil
 	case *command.PutRecovery:
-		deny(len(slices.Compact(sorted(p.Hashes))) < len(p.Hashes), directory.KindInvalid)
+		rejectIf(len(slices.Compact(sortedHashes(p.Hashes))) < len(p.Hashes), directory.KindInvalid)
 		for _, org := range m.orgs {
 			for _, other := range org.credentials {
 				for _, hash := range p.Hashes {
-					deny(slices.Contains(other.Recovery, hash) && (org != o || other.Email != p.Email), directory.KindConflict)
+					rejectIf(slices.Contains(other.Recovery, hash) && (org != o || other.Email != p.Email), directory.KindConflict)
 				}
 			}
 		}
 		change(p.Email, p.Handle)
-		follow(p.Setup)
+		useLink(p.Setup)
 		c.Recovery = p.Hashes
 	}
 	m.putCredentials(o, c)
-	m.message(directory.Message{Kind: directory.MessageCredentials, Organization: id, Subject: c.Email})
-	return m.done(c.Created)
+	m.queueMessage(directory.Message{Kind: directory.MessageCredentials, Organization: id, Subject: c.Email})
+	return m.changedResult(c.Created)
 }
 
-// holder reports whether an address is something to the organization, and which invited person it is, unless it is more.
-func (o *modelOrg) holder(email string) (invited directory.ResourceID, known bool) {
+// lookupAddress reports whether an address is something to the organization, and which invited person it is, unless it is more.
+func (o *modelOrg) lookupAddress(email string) (invited directory.ResourceID, known bool) {
 	if email != "" && email == o.record.RootEmail || slices.Contains(o.record.BreakGlass, email) {
 		return "", true
 	}
@@ -267,21 +267,21 @@ func (o *modelOrg) holder(email string) (invited directory.ResourceID, known boo
 	return "", false
 }
 
-// forget drops the credentials of every address that is nothing to its organization any more, or another invited person's.
-func (m *model) forget() {
+// dropOrphanedRecords drops the credentials of every address that is nothing to its organization any more, or another invited person's.
+func (m *model) dropOrphanedRecords() {
 	for _, o := range m.orgs {
-		o.forgetUnknown()
+		o.dropUnknownSignIns()
 		maps.DeleteFunc(o.credentials, func(email string, c directory.Credentials) bool {
-			invited, known := o.holder(email)
+			invited, known := o.lookupAddress(email)
 			return !known || invited != "" && invited != c.User
 		})
 	}
 }
 
-// endLocal ends the sessions that an address opened here.
-func (m *model) endLocal(id directory.OrganizationID, o *modelOrg, c directory.Credentials) {
+// endLocalSessions ends the sessions that an address opened here.
+func (m *model) endLocalSessions(id directory.OrganizationID, o *modelOrg, c directory.Credentials) {
 	root, _ := o.root()
-	invited, _ := o.holder(c.Email)
+	invited, _ := o.lookupAddress(c.Email)
 	m.endSessions(func(s directory.Session) bool {
 		switch {
 		case s.Organization != id || s.Kind == directory.SessionSSO:
@@ -304,35 +304,35 @@ func (m *model) putCredentials(o *modelOrg, c directory.Credentials) {
 	}
 }
 
-func keyAt(c directory.Credentials, id string) int {
+func modelPasskeyIndex(c directory.Credentials, id string) int {
 	return slices.IndexFunc(c.Passkeys, func(p directory.Passkey) bool { return p.ID == id })
 }
 
-func sorted(hashes []directory.Hash) []directory.Hash {
+func sortedHashes(hashes []directory.Hash) []directory.Hash {
 	return slices.SortedFunc(slices.Values(hashes), func(a, b directory.Hash) int { return strings.Compare(string(a[:]), string(b[:])) })
 }
 
 func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, p *command.OpenLocalSession) command.Result {
-	m.once(p.Challenge, p.ChallengeExpiry)
+	m.checkSingleUse(p.Challenge, p.ChallengeExpiry)
 	_, taken := m.sessions[p.Hash]
-	deny(taken, directory.KindConflict)
+	rejectIf(taken, directory.KindConflict)
 	root := p.Email != "" && p.Email == o.record.RootEmail
 	glass := !root && slices.Contains(o.record.BreakGlass, p.Email)
 	user := o.users[p.User]
 	if !root && !glass {
-		deny(!user.Active || user.Source != directory.SourceInvited || user.UserNameKey != p.Email, directory.KindForbidden)
+		rejectIf(!user.Active || user.Source != directory.SourceInvited || user.UserNameKey != p.Email, directory.KindForbidden)
 		for _, c := range o.connections {
-			deny(o.record.SignIn.RequireSSO && c.Enabled && slices.Contains(o.record.Domains, directory.EmailDomain(p.Email)), directory.KindForbidden)
+			rejectIf(o.record.SignIn.RequireSSO && c.Enabled && slices.Contains(o.record.Domains, directory.EmailDomain(p.Email)), directory.KindForbidden)
 		}
 	}
 	c := o.credentials[p.Email]
-	code, key := slices.Index(c.Recovery, p.Recovery), keyAt(c, p.Passkey)
-	deny(p.Recovery != directory.Hash{} && code < 0 || p.Passkey != "" && key < 0, directory.KindForbidden)
+	code, key := slices.Index(c.Recovery, p.Recovery), modelPasskeyIndex(c, p.Passkey)
+	rejectIf(p.Recovery != directory.Hash{} && code < 0 || p.Passkey != "" && key < 0, directory.KindForbidden)
 	if root || glass {
-		owner, there := o.root()
-		deny(there && !owner.Active, directory.KindForbidden)
-		deny(!there && o.taken(p.User), directory.KindConflict)
-		user = m.rootAt(o, owner, p.User)
+		owner, exists := o.root()
+		rejectIf(exists && !owner.Active, directory.KindForbidden)
+		rejectIf(!exists && o.isIDTaken(p.User), directory.KindConflict)
+		user = m.ensureRootUser(o, owner, p.User)
 	}
 	if code >= 0 {
 		c.Recovery = slices.Delete(slices.Clone(c.Recovery), code, code+1)
@@ -349,10 +349,10 @@ func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, p *command.O
 		ID: p.ID, Hash: p.Hash, Organization: id, User: user.ID, UserNumber: user.Number, Created: m.at,
 		Expires: m.at + directory.Time(p.Lifetime), Kind: directory.SessionLocal,
 	}
-	m.detail(&s, p.SessionDetails)
+	m.setSessionDetails(&s, p.SessionDetails)
 	if glass {
 		s.Kind, s.Email, s.Idle, s.Expires = directory.SessionBreakGlass, p.Email, 0, min(s.Expires, m.at+3600_000_000)
-		m.message(directory.Message{Kind: directory.MessageBreakGlass, Organization: id, Subject: p.Email})
+		m.queueMessage(directory.Message{Kind: directory.MessageBreakGlass, Organization: id, Subject: p.Email})
 	}
 	if m.level < 2 {
 		s.Seq = 0
@@ -362,11 +362,11 @@ func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, p *command.O
 	if root || glass {
 		address = p.Email
 	}
-	m.signedIn(o, s, address, false)
-	return m.done(m.at)
+	m.recordSignIn(o, s, address, false)
+	return m.changedResult(m.at)
 }
 
-func (m *model) detail(s *directory.Session, d command.SessionDetails) {
+func (m *model) setSessionDetails(s *directory.Session, d command.SessionDetails) {
 	s.Idle, s.Methods, s.Agent, s.Address, s.Seq = d.Idle, d.Methods, d.Agent, d.Address, m.seq
 }
 
@@ -380,8 +380,8 @@ func (o *modelOrg) root() (root directory.User, ok bool) {
 	return root, ok
 }
 
-// rootAt makes the root user, or gives it the organization's present address.
-func (m *model) rootAt(o *modelOrg, root directory.User, id directory.ResourceID) directory.User {
+// ensureRootUser makes the root user, or gives it the organization's present address.
+func (m *model) ensureRootUser(o *modelOrg, root directory.User, id directory.ResourceID) directory.User {
 	if root.Number > 0 && root.Email() == o.record.RootEmail {
 		return root
 	}
@@ -418,7 +418,7 @@ func (m *model) compareSigning(v *state.View) error {
 			return fmt.Errorf("credentials %+v, the model's %+v", credentials, o.credentials)
 		}
 	}
-	return m.learnMessages(v)
+	return m.compareMessages(v)
 }
 
 // equalCredentials takes an empty list for none.
@@ -426,14 +426,14 @@ func equalCredentials(a, b map[string]directory.Credentials) bool {
 	return maps.EqualFunc(a, b, func(a, b directory.Credentials) bool { return fmt.Sprint(a) == fmt.Sprint(b) })
 }
 
-// learnMessages compares the messages without their positions and the texts that are for people, which the model does not know,
+// compareMessages compares the messages without their positions and the texts that are for people, which the model does not know,
 // and takes those of the view.
-func (m *model) learnMessages(v *state.View) error {
+func (m *model) compareMessages(v *state.View) error {
 	var got []directory.Message
 	for message := range v.Messages() {
 		got = append(got, *message)
 	}
-	plain := func(list []directory.Message) []directory.Message {
+	normalize := func(list []directory.Message) []directory.Message {
 		list = slices.Clone(list)
 		for i := range list {
 			list[i].Ordinal = 0
@@ -446,8 +446,8 @@ func (m *model) learnMessages(v *state.View) error {
 		})
 		return list
 	}
-	if !slices.Equal(plain(got), plain(m.messages)) {
-		return fmt.Errorf("messages %+v, the model's %+v", plain(got), plain(m.messages))
+	if !slices.Equal(normalize(got), normalize(m.messages)) {
+		return fmt.Errorf("messages %+v, the model's %+v", normalize(got), normalize(m.messages))
 	}
 	m.messages = got
 	return nil

@@ -13,27 +13,27 @@ import (
 // modelSignIns is the model's log of sign-ins of an organization, refusals among them, oldest first.
 type modelSignIns struct{ signIns []directory.SignIn }
 
-func (m *model) signedIn(o *modelOrg, s directory.Session, email string, linked bool) {
+func (m *model) recordSignIn(o *modelOrg, s directory.Session, email string, linked bool) {
 	if m.level < 2 {
 		return
 	}
-	ways := map[directory.SessionKind]directory.SignInWay{
-		directory.SessionSSO: directory.WayProvider, directory.SessionLocal: directory.WayLocal,
-		directory.SessionBreakGlass: directory.WayBreakGlass,
+	ways := map[directory.SessionKind]directory.SignInMethod{
+		directory.SessionSSO: directory.SignInProvider, directory.SessionLocal: directory.SignInLocal,
+		directory.SessionBreakGlass: directory.SignInBreakGlass,
 	}
 	o.signIns = append(o.signIns, directory.SignIn{
-		Seq: m.seq, At: m.at, Way: ways[s.Kind], Connection: s.Connection, User: s.User, Session: s.ID, Email: email, Linked: linked,
+		Seq: m.seq, At: m.at, Method: ways[s.Kind], Connection: s.Connection, User: s.User, Session: s.ID, Email: email, Linked: linked,
 		Agent: s.Agent, Address: s.Address,
 	})
 }
 
 func (m *model) recordRefusals(o *modelOrg, p *command.RecordRefusals) command.Result {
 	for _, row := range p.Rows {
-		deny(row.Reason == "" || row.Way < directory.WayProvider || row.Way > directory.WayBreakGlass, directory.KindInvalid)
+		rejectIf(row.Reason == "" || row.Method < directory.SignInProvider || row.Method > directory.SignInBreakGlass, directory.KindInvalid)
 	}
 	result := command.Result{}
 	for i, row := range p.Rows {
-		if row.User != "" && o.unknown(row.User) {
+		if row.User != "" && o.isUnknownUser(row.User) {
 			continue
 		}
 		if row.Email != o.record.RootEmail && !slices.Contains(o.record.BreakGlass, row.Email) {
@@ -44,40 +44,40 @@ func (m *model) recordRefusals(o *modelOrg, p *command.RecordRefusals) command.R
 			row.At = dayAgo
 		}
 		o.signIns = append(o.signIns, row)
-		result = m.done(m.at)
+		result = m.changedResult(m.at)
 	}
 	return result
 }
 
 // outsider reports whether nobody has this id who is there or may come back.
-func (o *modelOrg) unknown(id directory.ResourceID) bool {
-	_, there := o.users[id]
+func (o *modelOrg) isUnknownUser(id directory.ResourceID) bool {
+	_, exists := o.users[id]
 	_, deleted := o.deleted[id]
-	return !there && !deleted
+	return !exists && !deleted
 }
 
-// forgetUnknown drops the rows about users who are gone.
-func (o *modelOrg) forgetUnknown() {
-	o.signIns = slices.DeleteFunc(o.signIns, func(row directory.SignIn) bool { return row.User != "" && o.unknown(row.User) })
+// dropUnknownSignIns drops the rows about users who are gone.
+func (o *modelOrg) dropUnknownSignIns() {
+	o.signIns = slices.DeleteFunc(o.signIns, func(row directory.SignIn) bool { return row.User != "" && o.isUnknownUser(row.User) })
 }
 
 func (o *modelOrg) compareSignIns(d *state.Organization) error {
-	var all, made, refused []directory.SignIn
+	var all, succeeded, refused []directory.SignIn
 	for row := range d.SignInsAndRefusals() {
 		all = append(all, *row)
 	}
 	for row := range d.SignIns() {
-		made = append(made, *row)
+		succeeded = append(succeeded, *row)
 	}
 	for row := range d.Refusals() {
 		refused = append(refused, *row)
 	}
 	want := slices.Clone(o.signIns)
 	slices.Reverse(want)
-	of := func(refused bool) []directory.SignIn {
+	filter := func(refused bool) []directory.SignIn {
 		return slices.DeleteFunc(slices.Clone(want), func(row directory.SignIn) bool { return (row.Reason != "") != refused })
 	}
-	for _, pair := range []struct{ got, want []directory.SignIn }{{all, want}, {made, of(false)}, {refused, of(true)}} {
+	for _, pair := range []struct{ got, want []directory.SignIn }{{all, want}, {succeeded, filter(false)}, {refused, filter(true)}} {
 		if len(pair.got)+len(pair.want) > 0 && !reflect.DeepEqual(pair.got, pair.want) {
 			return fmt.Errorf("sign-ins %+v, the model's %+v", pair.got, pair.want)
 		}
@@ -85,11 +85,11 @@ func (o *modelOrg) compareSignIns(d *state.Organization) error {
 	return nil
 }
 
-func (w *world) recordRefusals(org directory.OrganizationID) *command.RecordRefusals {
+func (w *generator) recordRefusals(org directory.OrganizationID) *command.RecordRefusals {
 	p := new(command.RecordRefusals)
 	for range w.IntN(4) {
 		row := directory.SignIn{
-			At: w.now + directory.Time(w.IntN(4_000_000)) - 3_000_000, Way: directory.SignInWay(1 + w.IntN(3)), Reason: w.name("reason", 3),
+			At: w.now + directory.Time(w.IntN(4_000_000)) - 3_000_000, Method: directory.SignInMethod(1 + w.IntN(3)), Reason: w.name("reason", 3),
 			Reference: w.name("REF", 9), More: w.IntN(3), Connection: directory.ConnectionID(w.name(string(org)+"-connection", 2)),
 			Agent: "Firefox", Address: w.name("192.0.2.", 9),
 		}
@@ -101,7 +101,7 @@ func (w *world) recordRefusals(org directory.OrganizationID) *command.RecordRefu
 		case 7:
 			row.At = w.now - 2*24*3600*1_000_000
 		case 8:
-			row.Way = directory.SignInWay(w.IntN(7))
+			row.Method = directory.SignInMethod(w.IntN(7))
 		case 9:
 			row.Reason = ""
 		}

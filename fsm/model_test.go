@@ -34,9 +34,9 @@ type modelOrg struct {
 	members     map[modelMember]bool
 	connections map[directory.ConnectionID]directory.Connection
 	links       map[modelIdentity]directory.ResourceID
-	tied        map[modelIdentity]directory.Time
+	linkedAt    map[modelIdentity]directory.Time
 	credentials map[string]directory.Credentials
-	modelLife
+	modelLifecycle
 	modelSignIns
 }
 
@@ -50,9 +50,9 @@ type modelIdentity struct {
 	issuer, subject string
 }
 
-// notModelled are the kinds of administration and the throttles: their rules stand in tests of their own, and a model of them would say
+// notModeled are the kinds of administration and the throttles: their rules stand in tests of their own, and a model of them would say
 // the same once more.
-var notModelled = map[command.Kind]bool{
+var notModeled = map[command.Kind]bool{
 	command.KindPutSettings: true, command.KindPutSchema: true, command.KindDeleteSchema: true,
 	command.KindCreateSCIMClient: true, command.KindDeleteSCIMClient: true,
 	command.KindCreateToken: true, command.KindRevokeToken: true, command.KindTouchTokens: true,
@@ -63,8 +63,8 @@ var notModelled = map[command.Kind]bool{
 	command.KindCountAttempt: true, command.KindNoteBackup: true,
 }
 
-// refusal is what the model says instead of a directory.Error: only the kind counts.
-type refusal directory.Kind
+// modelRefusal is what the model says instead of a directory.Error: only the kind counts.
+type modelRefusal directory.Kind
 
 func newModel() *model {
 	return &model{
@@ -76,15 +76,15 @@ func newModel() *model {
 
 func TestModel(t *testing.T) {
 	for seed := range uint64(10) {
-		f, w, m := newFSM(t), newWorld(100+seed), newModel()
-		w.without = notModelled
+		f, w, m := newFSM(t), newGenerator(100+seed), newModel()
+		w.without = notModeled
 		for i := range 300 {
 			data, commands := w.entry(f.View())
 			results := apply(t, f, uint64(i+1), data)
 			entry, _ := command.DecodeEntry(data)
 			m.begin(entry.At)
 			for j, c := range commands {
-				if got, want := brief(results[j]), brief(m.apply(c)); got != want {
+				if got, want := comparableResult(results[j]), comparableResult(m.apply(c)); got != want {
 					t.Fatalf("seed %d entry %d %s: result %+v, the model's %+v\n%+v", seed, i, c.Payload.Kind(), got, want, c.Payload)
 				}
 			}
@@ -95,8 +95,8 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// brief is a result without the texts of its refusal, so that it can be compared with ==.
-func brief(r command.Result) command.Result {
+// comparableResult is a result without the texts of its refusal, so that it can be compared with ==.
+func comparableResult(r command.Result) command.Result {
 	if r.Error != nil {
 		r.Version = 1_000_000 + uint64(r.Error.Kind)
 		r.Error = nil
@@ -107,10 +107,10 @@ func brief(r command.Result) command.Result {
 func (m *model) begin(at directory.Time) {
 	m.at = max(m.at, at)
 	maps.DeleteFunc(m.transactions, func(_ directory.Hash, end directory.Time) bool { return end < m.at })
-	m.endSessions(m.over)
+	m.endSessions(m.isExpired)
 	for _, o := range m.orgs {
 		o.sweep(m.at)
-		o.forgetUnknown()
+		o.dropUnknownSignIns()
 	}
 	for len(m.order) > 0 && m.results[m.order[0]].deadline < m.at {
 		delete(m.results, m.order[0])
@@ -124,12 +124,12 @@ func (m *model) apply(c command.Command) (result command.Result) {
 	}
 	m.seq++
 	defer func() {
-		switch fault := recover().(type) {
+		switch recovered := recover().(type) {
 		case nil:
-		case refusal:
-			result = command.Result{Error: &directory.Error{Kind: directory.Kind(fault)}}
+		case modelRefusal:
+			result = command.Result{Error: &directory.Error{Kind: directory.Kind(recovered)}}
 		default:
-			panic(fault)
+			panic(recovered)
 		}
 		result.Seq = m.seq
 		if directory.KindOf(result.Err()) != directory.KindExpired {
@@ -137,21 +137,21 @@ func (m *model) apply(c command.Command) (result command.Result) {
 			m.order = append(m.order, c.RequestID)
 		}
 	}()
-	deny(c.Deadline < m.at || c.Deadline > m.at+60_000_000, directory.KindExpired)
-	result = m.noted(c)
+	rejectIf(c.Deadline < m.at || c.Deadline > m.at+60_000_000, directory.KindExpired)
+	result = m.applyAndLog(c)
 	if result.Changed {
-		m.forget()
+		m.dropOrphanedRecords()
 	}
 	return result
 }
 
-func deny(when bool, kind directory.Kind) {
+func rejectIf(when bool, kind directory.Kind) {
 	if when {
-		panic(refusal(kind))
+		panic(modelRefusal(kind))
 	}
 }
 
-func (m *model) done(created directory.Time) command.Result {
+func (m *model) changedResult(created directory.Time) command.Result {
 	return command.Result{Version: m.seq, Changed: true, Created: created, Modified: m.at}
 }
 
@@ -163,11 +163,11 @@ func (m *model) dispatch(id directory.OrganizationID, payload command.Payload) c
 			return command.Result{Version: m.level}
 		}
 		m.level = p.Level
-		return m.done(m.at)
+		return m.changedResult(m.at)
 	case *command.TouchSessions, *command.AckMessages, *command.PutApplication, *command.DeleteApplication:
-		return m.signingRegion(payload)
+		return m.applyRegionCommand(payload)
 	case *command.CreateOrganization:
-		deny(o != nil, directory.KindConflict)
+		rejectIf(o != nil, directory.KindConflict)
 		return m.putOrganization(id, &p.OrganizationFields, nil)
 	case *command.CloseSession:
 		s, ok := m.sessions[p.Hash]
@@ -175,49 +175,49 @@ func (m *model) dispatch(id directory.OrganizationID, payload command.Payload) c
 			return command.Result{}
 		}
 		m.endSessions(func(s directory.Session) bool { return s.Hash == p.Hash })
-		return m.done(s.Created)
+		return m.changedResult(s.Created)
 	}
-	deny(o == nil, directory.KindNotFound)
+	rejectIf(o == nil, directory.KindNotFound)
 	switch p := payload.(type) {
 	case *command.UpdateOrganization:
-		deny(p.ExpectVersion != 0 && p.ExpectVersion != o.record.Version, directory.KindStale)
+		rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != o.record.Version, directory.KindStale)
 		return m.putOrganization(id, &p.OrganizationFields, o)
 	case *command.DeleteOrganization:
 		delete(m.orgs, id)
 		m.messages = slices.DeleteFunc(slices.Clone(m.messages), func(e directory.Message) bool { return e.Organization == id && e.Kind != directory.MessageLogout })
 		m.endSessions(func(s directory.Session) bool { return s.Organization == id })
-		return m.done(o.record.Created)
+		return m.changedResult(o.record.Created)
 	case *command.PutConnection, *command.DeleteConnection:
-		return m.connection(id, o, payload)
+		return m.applyConnectionCommand(id, o, payload)
 	case *command.CreateUser, *command.ReplaceUser, *command.DeleteUser:
-		return m.user(id, o, payload)
+		return m.applyUserCommand(id, o, payload)
 	case *command.OpenSession:
-		return m.open(id, o, p)
+		return m.openSession(id, o, p)
 	case *command.RecordRefusals:
 		return m.recordRefusals(o, p)
 	case *command.EndSessions, *command.JoinSession, *command.PutPasskey, *command.DeletePasskey, *command.PutRecovery,
 		*command.PutSetupLink, *command.DeleteCredentials,
 		*command.OpenLocalSession, *command.DeleteLink:
-		return m.signing(id, o, payload)
+		return m.applySessionCommand(id, o, payload)
 	case *command.StageMembers, *command.AppendSyncLog, *command.MarkNotified, *command.RestoreUser, *command.EraseUser,
 		*command.ConvertUsers, *command.RenameUsers:
-		return m.lifecycle(o, payload)
+		return m.applyLifecycle(o, payload)
 	default:
-		return m.group(o, payload)
+		return m.applyGroupCommand(o, payload)
 	}
 }
 
 func (m *model) putOrganization(id directory.OrganizationID, f *command.OrganizationFields, o *modelOrg) command.Result {
 	for other, org := range m.orgs {
-		deny(other != id && org.record.Slug == f.Slug, directory.KindConflict)
+		rejectIf(other != id && org.record.Slug == f.Slug, directory.KindConflict)
 		for _, domain := range f.Domains {
-			deny(other != id && slices.Contains(org.record.Domains, domain), directory.KindConflict)
+			rejectIf(other != id && slices.Contains(org.record.Domains, domain), directory.KindConflict)
 		}
 	}
-	deny(f.SCIM > directory.SCIMActive || f.DeletePolicy > directory.PolicyDeactivate, directory.KindInvalid)
-	kept := o != nil && slices.Equal(o.record.BreakGlass, f.BreakGlass)
-	deny(!kept && !breakGlassFits(f.BreakGlass, f.Domains), directory.KindInvalid)
-	deny(o != nil && f.SCIM != o.record.SCIM && !o.record.SCIM.May(f.SCIM), directory.KindConflict)
+	rejectIf(f.SCIM > directory.SCIMActive || f.DeletePolicy > directory.PolicyDeactivate, directory.KindInvalid)
+	unchanged := o != nil && slices.Equal(o.record.BreakGlass, f.BreakGlass)
+	rejectIf(!unchanged && !modelBreakGlassValid(f.BreakGlass, f.Domains), directory.KindInvalid)
+	rejectIf(o != nil && f.SCIM != o.record.SCIM && !o.record.SCIM.CanTransitionTo(f.SCIM), directory.KindConflict)
 	next := directory.Organization{
 		ID: id, OrganizationFields: directory.OrganizationFields{Slug: f.Slug, Name: f.Name, Domains: f.Domains, RootEmail: f.RootEmail, Profile: f.Profile, SCIM: f.SCIM, SCIMPaused: f.SCIMPaused, Principal: f.Principal, DeletePolicy: f.DeletePolicy, SingleToken: f.SingleToken, Plan: f.Plan, SignIn: f.SignIn, BreakGlass: f.BreakGlass, Phone: f.Phone},
 	}
@@ -226,8 +226,8 @@ func (m *model) putOrganization(id directory.OrganizationID, f *command.Organiza
 			next: 1, users: make(map[directory.ResourceID]directory.User), groups: make(map[directory.ResourceID]directory.Group),
 			members:     make(map[modelMember]bool),
 			connections: make(map[directory.ConnectionID]directory.Connection), links: make(map[modelIdentity]directory.ResourceID),
-			tied: make(map[modelIdentity]directory.Time), credentials: make(map[string]directory.Credentials),
-			modelLife: newModelLife(),
+			linkedAt: make(map[modelIdentity]directory.Time), credentials: make(map[string]directory.Credentials),
+			modelLifecycle: newModelLifecycle(),
 		}
 		m.orgs[id] = o
 		o.record.Created = m.at
@@ -238,66 +238,66 @@ func (m *model) putOrganization(id directory.OrganizationID, f *command.Organiza
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}
 	}
 	m.writeOrganization(id, o, next)
-	return m.done(next.Created)
+	return m.changedResult(next.Created)
 }
 
-func (m *model) connection(id directory.OrganizationID, o *modelOrg, payload command.Payload) command.Result {
+func (m *model) applyConnectionCommand(id directory.OrganizationID, o *modelOrg, payload command.Payload) command.Result {
 	if p, ok := payload.(*command.DeleteConnection); ok {
 		connection, ok := o.connections[p.ID]
-		deny(!ok, directory.KindNotFound)
-		m.tellOwner(id, p.ID)
+		rejectIf(!ok, directory.KindNotFound)
+		m.notifyOwner(id, p.ID)
 		delete(o.connections, p.ID)
 		maps.DeleteFunc(o.links, func(i modelIdentity, _ directory.ResourceID) bool { return i.connection == p.ID })
 		m.endSessions(func(s directory.Session) bool { return s.Connection == p.ID })
-		return m.done(connection.Created)
+		return m.changedResult(connection.Created)
 	}
 	p := payload.(*command.PutConnection)
-	old, had := o.connections[p.ID]
-	m.connectionOwn(o, p.ID)
-	deny(p.ExpectVersion != 0 && !had, directory.KindNotFound)
-	deny(p.ExpectVersion != 0 && p.ExpectVersion != old.Version, directory.KindStale)
+	old, existed := o.connections[p.ID]
+	m.checkConnectionOwner(o, p.ID)
+	rejectIf(p.ExpectVersion != 0 && !existed, directory.KindNotFound)
+	rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != old.Version, directory.KindStale)
 	next := directory.Connection{
 		ID: p.ID, Issuer: p.Issuer, ClientID: p.ClientID, ClientSecret: p.ClientSecret, ConnectionSettings: p.ConnectionSettings,
 		Enabled: p.Enabled, SecretExpires: p.SecretExpires, PreviousSecret: p.PreviousSecret, Domains: p.Domains,
 	}
-	m.registrationFree(&next)
-	domainsLead(o, &next)
-	if !had || visible(old) != visible(next) {
-		m.tellOwner(id, p.ID)
+	m.checkRegistrationUnused(&next)
+	modelCheckDomains(o, &next)
+	if !existed || ownerVisibleFields(old) != ownerVisibleFields(next) {
+		m.notifyOwner(id, p.ID)
 	}
-	return m.done(m.writeConnection(id, o, next).Created)
+	return m.changedResult(m.writeConnection(id, o, next).Created)
 }
 
-func (m *model) user(id directory.OrganizationID, o *modelOrg, payload command.Payload) command.Result {
+func (m *model) applyUserCommand(id directory.OrganizationID, o *modelOrg, payload command.Payload) command.Result {
 	switch p := payload.(type) {
 	case *command.CreateUser:
-		deny(p.Source == directory.SourceJIT && m.level < 2, directory.KindInvalid)
-		deny(o.taken(p.ID), directory.KindConflict)
+		rejectIf(p.Source == directory.SourceJIT && m.level < 2, directory.KindInvalid)
+		rejectIf(o.isIDTaken(p.ID), directory.KindConflict)
 		u := directory.User{ID: p.ID, Source: p.Source, Created: m.at, Number: o.next}
 		done := m.putUser(id, o, u, &p.UserFields)
 		if p.Source == directory.SourceInvited && m.level >= 2 {
-			m.message(directory.Message{Kind: directory.MessageSetup, Organization: id, Subject: p.UserNameKey})
+			m.queueMessage(directory.Message{Kind: directory.MessageSetup, Organization: id, Subject: p.UserNameKey})
 		}
 		return done
 	case *command.ReplaceUser:
 		u, ok := o.users[p.ID]
-		deny(!ok, directory.KindNotFound)
-		deny(p.ExpectVersion != 0 && p.ExpectVersion != u.Version, directory.KindStale)
+		rejectIf(!ok, directory.KindNotFound)
+		rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != u.Version, directory.KindStale)
 		return m.putUser(id, o, u, &p.UserFields)
 	}
 	p := payload.(*command.DeleteUser)
 	u, ok := o.users[p.ID]
-	deny(!ok, directory.KindNotFound)
-	deny(p.ExpectVersion != 0 && p.ExpectVersion != u.Version, directory.KindStale)
-	deny(u.Source == directory.SourceRoot && m.level >= 2, directory.KindForbidden)
+	rejectIf(!ok, directory.KindNotFound)
+	rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != u.Version, directory.KindStale)
+	rejectIf(u.Source == directory.SourceRoot && m.level >= 2, directory.KindForbidden)
 	if !p.Erase {
-		m.keep(o, u)
+		m.retainDeleted(o, u)
 	}
-	m.leave(o, p.ID)
+	m.removeFromGroups(o, p.ID)
 	delete(o.users, p.ID)
 	maps.DeleteFunc(o.links, func(_ modelIdentity, user directory.ResourceID) bool { return user == p.ID })
 	m.endSessions(func(s directory.Session) bool { return s.Organization == id && s.User == p.ID })
-	return m.done(u.Created)
+	return m.changedResult(u.Created)
 }
 
 func (o *modelOrg) has(id directory.ResourceID) bool {
@@ -308,7 +308,7 @@ func (o *modelOrg) has(id directory.ResourceID) bool {
 
 func (m *model) putUser(id directory.OrganizationID, o *modelOrg, old directory.User, f *command.UserFields) command.Result {
 	for _, other := range o.users {
-		deny(other.ID != old.ID && other.UserNameKey == f.UserNameKey, directory.KindConflict)
+		rejectIf(other.ID != old.ID && other.UserNameKey == f.UserNameKey, directory.KindConflict)
 	}
 	next := old
 	next.Active, next.UserName, next.UserNameKey, next.ExternalID = f.Active, f.UserName, f.UserNameKey, f.ExternalID
@@ -324,11 +324,11 @@ func (m *model) putUser(id directory.OrganizationID, o *modelOrg, old directory.
 	}
 	next.Modified, next.Version = m.at, m.seq
 	o.users[next.ID] = next
-	return m.done(next.Created)
+	return m.changedResult(next.Created)
 }
 
-// leave takes a user or a group out of all groups.
-func (m *model) leave(o *modelOrg, member directory.ResourceID) {
+// removeFromGroups takes a user or a group out of all groups.
+func (m *model) removeFromGroups(o *modelOrg, member directory.ResourceID) {
 	for pair := range maps.Clone(o.members) {
 		if pair.member == member {
 			delete(o.members, pair)
@@ -339,13 +339,13 @@ func (m *model) leave(o *modelOrg, member directory.ResourceID) {
 	}
 }
 
-func (m *model) group(o *modelOrg, payload command.Payload) command.Result {
+func (m *model) applyGroupCommand(o *modelOrg, payload command.Payload) command.Result {
 	switch p := payload.(type) {
 	case *command.CreateGroup:
-		deny(o.taken(p.ID), directory.KindConflict)
-		m.groupNameFree(o, p.ID, &p.GroupFields)
+		rejectIf(o.isIDTaken(p.ID), directory.KindConflict)
+		m.checkGroupNameUnused(o, p.ID, &p.GroupFields)
 		for _, member := range p.Members {
-			deny(!o.has(member), directory.KindInvalid)
+			rejectIf(!o.has(member), directory.KindInvalid)
 		}
 		staged, _ := o.stagedIDs(p.Staged)
 		g := directory.Group{
@@ -359,44 +359,44 @@ func (m *model) group(o *modelOrg, payload command.Payload) command.Result {
 			o.members[modelMember{p.ID, member}] = true
 		}
 		delete(o.staged, p.Staged)
-		return m.done(m.at)
+		return m.changedResult(m.at)
 	case *command.UpdateGroup:
 		return m.updateGroup(o, p)
 	}
 	p := payload.(*command.DeleteGroup)
 	g, ok := o.groups[p.ID]
-	deny(!ok, directory.KindNotFound)
-	deny(p.ExpectVersion != 0 && p.ExpectVersion != g.Version, directory.KindStale)
-	m.leave(o, p.ID)
+	rejectIf(!ok, directory.KindNotFound)
+	rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != g.Version, directory.KindStale)
+	m.removeFromGroups(o, p.ID)
 	delete(o.groups, p.ID)
 	maps.DeleteFunc(o.members, func(pair modelMember, _ bool) bool { return pair.group == p.ID })
-	return m.done(g.Created)
+	return m.changedResult(g.Created)
 }
 
-func (m *model) groupNameFree(o *modelOrg, id directory.ResourceID, f *command.GroupFields) {
+func (m *model) checkGroupNameUnused(o *modelOrg, id directory.ResourceID, f *command.GroupFields) {
 	for _, other := range o.groups {
-		apart := m.level >= command.ThirdLevel && other.ExternalID != "" && f.ExternalID != "" && other.ExternalID != f.ExternalID
-		deny(other.ID != id && other.DisplayNameKey == f.DisplayNameKey && !apart, directory.KindConflict)
+		distinct := m.level >= command.ThirdLevel && other.ExternalID != "" && f.ExternalID != "" && other.ExternalID != f.ExternalID
+		rejectIf(other.ID != id && other.DisplayNameKey == f.DisplayNameKey && !distinct, directory.KindConflict)
 	}
 }
 
 func (m *model) updateGroup(o *modelOrg, p *command.UpdateGroup) command.Result {
-	deny(p.Mode > command.MembersReplace, directory.KindInvalid)
+	rejectIf(p.Mode > command.MembersReplace, directory.KindInvalid)
 	old, ok := o.groups[p.ID]
-	deny(!ok, directory.KindNotFound)
-	deny(p.ExpectVersion != 0 && p.ExpectVersion != old.Version, directory.KindStale)
+	rejectIf(!ok, directory.KindNotFound)
+	rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != old.Version, directory.KindStale)
 	next := old
 	if p.Fields != nil {
-		m.groupNameFree(o, p.ID, p.Fields)
+		m.checkGroupNameUnused(o, p.ID, p.Fields)
 		next.DisplayName, next.DisplayNameKey = p.Fields.DisplayName, p.Fields.DisplayNameKey
 		next.ExternalID, next.Attributes = p.Fields.ExternalID, p.Fields.Attributes
 	}
 	for _, id := range p.Add {
-		deny(!o.has(id), directory.KindInvalid)
+		rejectIf(!o.has(id), directory.KindInvalid)
 	}
 	add, remove := o.stagedIDs(p.Staged)
 	add, remove = append(add, p.Add...), append(remove, p.Remove...)
-	deny(slices.Contains(add, p.ID), directory.KindInvalid)
+	rejectIf(slices.Contains(add, p.ID), directory.KindInvalid)
 	delete(o.staged, p.Staged)
 	members := maps.Clone(o.members)
 	if p.Mode == command.MembersReplace {
@@ -418,46 +418,46 @@ func (m *model) updateGroup(o *modelOrg, p *command.UpdateGroup) command.Result 
 	o.members = members
 	next.Modified, next.Version = m.at, m.seq
 	o.groups[p.ID] = next
-	return m.done(old.Created)
+	return m.changedResult(old.Created)
 }
 
-func (m *model) open(id directory.OrganizationID, o *modelOrg, p *command.OpenSession) command.Result {
+func (m *model) openSession(id directory.OrganizationID, o *modelOrg, p *command.OpenSession) command.Result {
 	_, used := m.transactions[p.Transaction]
-	deny(used, directory.KindReplayed)
-	deny(p.TransactionExpiry < m.at, directory.KindUnauthenticated)
+	rejectIf(used, directory.KindReplayed)
+	rejectIf(p.TransactionExpiry < m.at, directory.KindUnauthenticated)
 	_, taken := m.sessions[p.Hash]
-	deny(taken, directory.KindConflict)
+	rejectIf(taken, directory.KindConflict)
 	connection := o.connections[p.Connection]
-	deny(!connection.Enabled || connection.Version != p.ConnectionVersion, directory.KindForbidden)
+	rejectIf(!connection.Enabled || connection.Version != p.ConnectionVersion, directory.KindForbidden)
 	user := o.users[p.User]
-	deny(!user.Active || user.Source == directory.SourceRoot, directory.KindForbidden)
+	rejectIf(!user.Active || user.Source == directory.SourceRoot, directory.KindForbidden)
 	identity := modelIdentity{p.Connection, p.Issuer, p.Subject}
 	holder, linked := o.links[identity]
-	deny(linked && holder != p.User, directory.KindConflict)
-	for other, who := range o.links {
-		deny(!linked && who == p.User && other.connection == p.Connection, directory.KindConflict)
+	rejectIf(linked && holder != p.User, directory.KindConflict)
+	for other, linkedUser := range o.links {
+		rejectIf(!linked && linkedUser == p.User && other.connection == p.Connection, directory.KindConflict)
 	}
 	if !linked {
-		o.links[identity], o.tied[identity] = p.User, m.at
+		o.links[identity], o.linkedAt[identity] = p.User, m.at
 	}
 	m.transactions[p.Transaction] = p.TransactionExpiry
 	if m.pinned = m.level >= 2 && p.Algorithm != "" && p.Algorithm != connection.Algorithm; m.pinned {
 		if connection.Algorithm != "" {
-			m.tellOwner(id, connection.ID)
+			m.notifyOwner(id, connection.ID)
 		}
-		m.keepTo(o, connection, p.Algorithm)
+		m.pinAlgorithm(o, connection, p.Algorithm)
 	}
 	s := directory.Session{
 		ID: p.ID, Hash: p.Hash, Organization: id, User: p.User, UserNumber: user.Number, Connection: p.Connection,
 		Created: m.at, Expires: m.at + directory.Time(p.Lifetime),
 	}
 	if m.level >= 2 {
-		m.detail(&s, p.SessionDetails)
+		m.setSessionDetails(&s, p.SessionDetails)
 		s.Subject, s.ProviderSID, s.Context, s.Authed = p.Subject, p.ProviderSID, p.Context, p.Authed
 	}
 	m.sessions[p.Hash] = s
-	m.signedIn(o, s, "", !linked)
-	return m.done(m.at)
+	m.recordSignIn(o, s, "", !linked)
+	return m.changedResult(m.at)
 }
 
 // compare tells where a view differs from the model. That the view's own indexes agree with its records is Check's part.
@@ -465,9 +465,9 @@ func (m *model) compare(v *state.View) error {
 	if err := v.Check(); err != nil {
 		return err
 	}
-	if v.Seq() != m.seq || v.At() != m.at || v.OrganizationCount() != len(m.orgs) || v.Sessions() != len(m.sessions) {
+	if v.Seq() != m.seq || v.At() != m.at || v.OrganizationCount() != len(m.orgs) || v.SessionCount() != len(m.sessions) {
 		return fmt.Errorf("seq %d at %d with %d organizations and %d sessions; the model has %d, %d, %d and %d",
-			v.Seq(), v.At(), v.OrganizationCount(), v.Sessions(), m.seq, m.at, len(m.orgs), len(m.sessions))
+			v.Seq(), v.At(), v.OrganizationCount(), v.SessionCount(), m.seq, m.at, len(m.orgs), len(m.sessions))
 	}
 	for hash, want := range m.sessions {
 		if got, ok := v.Session(hash); !ok || !reflect.DeepEqual(*got, want) {
@@ -494,7 +494,7 @@ func (m *model) compare(v *state.View) error {
 		if err := o.compareSignIns(d); err != nil {
 			return fmt.Errorf("organization %s: %w", id, err)
 		}
-		if err := o.compareLife(d); err != nil {
+		if err := o.compareLifecycle(d); err != nil {
 			return fmt.Errorf("organization %s: %w", id, err)
 		}
 	}

@@ -20,28 +20,28 @@ var moveSteps = map[[2]directory.MoveState]string{
 	{directory.MoveFrozen, directory.MoveLeft}:         directory.AuditOrganizationMoved,
 }
 
-// duringMove are the kinds that a move does not stop: its own, and the bookkeeping of jobs that serve all organizations.
-var duringMove = []command.Kind{
+// allowedDuringMove are the kinds that a move does not stop: its own, and the bookkeeping of jobs that serve all organizations.
+var allowedDuringMove = []command.Kind{
 	command.KindStepMove, command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindArrive,
 	command.KindAckWebhook, command.KindAppendSyncLog, command.KindRecordRefusals, command.KindMarkNotified, command.KindRemindSecret,
 	command.KindCountAttempt, command.KindReseal,
 }
 
-// moving refuses writes to an organization that is frozen or has left.
-func (tx *applying) moving(kind command.Kind) *directory.Error {
-	if refusal := tx.state.Move(tx.organizationID).Refusal(); refusal != nil && !slices.Contains(duringMove, kind) {
+// checkNotMoving refuses writes to an organization that is frozen or has left.
+func (tx *txn) checkNotMoving(kind command.Kind) *directory.Error {
+	if refusal := tx.state.Move(tx.organizationID).CheckWritable(); refusal != nil && !slices.Contains(allowedDuringMove, kind) {
 		return refusal
 	}
 	return nil
 }
 
-func stepMove(tx *applying, o *state.Organization, p *command.StepMove) (command.Result, *directory.Error) {
+func stepMove(tx *txn, o *state.Organization, p *command.StepMove) (command.Result, *directory.Error) {
 	old := tx.state.Move(tx.organizationID)
-	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	event, possible := moveSteps[[2]directory.MoveState{old.State, p.To}]
-	if !possible {
+	event, ok := moveSteps[[2]directory.MoveState{old.State, p.To}]
+	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "", "the move is %s and cannot become %s", old.State, p.To)
 	}
 	next := &directory.Move{Organization: tx.organizationID, State: p.To, Other: old.Other, Modified: tx.now, Version: tx.seq}
@@ -51,7 +51,7 @@ func stepMove(tx *applying, o *state.Organization, p *command.StepMove) (command
 	case directory.MoveRequested:
 		next.Other = p.Destination
 		state.Moves.Put(tx.state, next)
-		tx.message(directory.Message{Kind: directory.MessageMove, Subject: next.Other.Region.Name})
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageMove, Subject: next.Other.Region.Name})
 	case directory.MoveFrozen:
 		next.Frozen = tx.seq
 		state.Moves.Put(tx.state, next)
@@ -61,35 +61,35 @@ func stepMove(tx *applying, o *state.Organization, p *command.StepMove) (command
 		for connection := range o.Connections() {
 			next.Connections = append(next.Connections, connection.ID)
 		}
-		tx.state.Leave(o, next)
+		tx.state.RemoveMovedOrganization(o, next)
 	default:
 		state.Moves.Put(tx.state, next)
 	}
-	tx.tellOfCluster(event, o, &next.Other)
+	tx.auditTransfer(event, o, &next.Other)
 	if old.State == directory.MoveRequested && p.To == directory.MoveConsented {
-		tx.tellKeyOrigin()
+		tx.auditKeyCreator()
 	}
-	return tx.changed(tx.now), nil
+	return tx.changedResult(tx.now), nil
 }
 
-func noteArchive(tx *applying, o *state.Organization, p *command.NoteArchive) (command.Result, *directory.Error) {
+func noteArchive(tx *txn, o *state.Organization, p *command.NoteArchive) (command.Result, *directory.Error) {
 	event := "archive.copied"
 	if !p.Copy {
 		event = "archive.taken"
 		move := tx.state.Move(tx.organizationID)
-		if refusal := move.Consent(); refusal != nil {
+		if refusal := move.CheckConsent(); refusal != nil {
 			return command.Result{}, refusal
 		}
 		if move.Other != p.For {
 			return command.Result{}, directory.Errorf(directory.KindStale, "", "the move has another destination by now")
 		}
 	}
-	tx.tellOfCluster(event, o, &p.For)
-	return tx.changed(tx.now), nil
+	tx.auditTransfer(event, o, &p.For)
+	return tx.changedResult(tx.now), nil
 }
 
-// tellOfCluster has the audit logs of the organization and of the region tell where its data goes, or comes from.
-func (tx *applying) tellOfCluster(event string, o *state.Organization, other *directory.Cluster) {
-	tx.tell(event, o.Record().Slug, other.Region.ID+"/"+other.ID)
-	tx.ofCluster = true
+// auditTransfer has the audit logs of the organization and of the region tell where its data goes, or comes from.
+func (tx *txn) auditTransfer(event string, o *state.Organization, other *directory.Cluster) {
+	tx.audit(event, o.Record().Slug, other.Region.ID+"/"+other.ID)
+	tx.auditInRegion = true
 }

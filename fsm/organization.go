@@ -10,42 +10,42 @@ import (
 	"domicile/fsm/state"
 )
 
-func createOrganization(tx *applying, p *command.CreateOrganization) (command.Result, *directory.Error) {
-	if refusal := tx.absent(); refusal != nil {
+func createOrganization(tx *txn, p *command.CreateOrganization) (command.Result, *directory.Error) {
+	if refusal := tx.checkOrganizationAbsent(); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := namesFree(tx, &p.OrganizationFields); refusal != nil {
+	if refusal := checkOrganizationUnique(tx, &p.OrganizationFields); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := choicesKnown(&p.OrganizationFields, nil); refusal != nil {
+	if refusal := validateOrganizationFields(&p.OrganizationFields, nil); refusal != nil {
 		return command.Result{}, refusal
 	}
-	made := organizationRecord(tx, &p.OrganizationFields, tx.now)
-	writeOrganization(tx, new(directory.Organization), made)
-	tx.tell(eventCreated, p.Slug, p.Name, between(tx, nil, made, organizationValues)...)
-	return tx.changed(tx.now), nil
+	org := newOrganizationRecord(tx, &p.OrganizationFields, tx.now)
+	writeOrganization(tx, new(directory.Organization), org)
+	tx.audit(eventCreated, p.Slug, p.Name, auditDiff(tx, nil, org, organizationValues)...)
+	return tx.changedResult(tx.now), nil
 }
 
-func updateOrganization(tx *applying, o *state.Organization, p *command.UpdateOrganization) (command.Result, *directory.Error) {
+func updateOrganization(tx *txn, o *state.Organization, p *command.UpdateOrganization) (command.Result, *directory.Error) {
 	old := o.Record()
-	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := namesFree(tx, &p.OrganizationFields); refusal != nil {
+	if refusal := checkOrganizationUnique(tx, &p.OrganizationFields); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := choicesKnown(&p.OrganizationFields, old.BreakGlass); refusal != nil {
+	if refusal := validateOrganizationFields(&p.OrganizationFields, old.BreakGlass); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if p.SCIM != old.SCIM && !old.SCIM.May(p.SCIM) {
+	if p.SCIM != old.SCIM && !old.SCIM.CanTransitionTo(p.SCIM) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "scim", "SCIM is %s and cannot become %s", old.SCIM, p.SCIM)
 	}
-	next := organizationRecord(tx, &p.OrganizationFields, old.Created)
+	next := newOrganizationRecord(tx, &p.OrganizationFields, old.Created)
 	next.SCIMSince, next.SCIMNote = old.SCIMSince, old.SCIMNote
 	if next.SCIM != old.SCIM && tx.state.Level() >= command.FourthLevel {
 		next.SCIMSince, next.SCIMNote = tx.now, ""
 		if old.SCIM == directory.SCIMRequested {
-			tx.tellProvisioning(next.SCIM)
+			tx.notifyProvisioningState(next.SCIM)
 		}
 	}
 	if next.RootEmail == old.RootEmail { // what the operator chooses is not taken back
@@ -62,17 +62,17 @@ func updateOrganization(tx *applying, o *state.Organization, p *command.UpdateOr
 	case next.Suspended && !old.Suspended:
 		event = "organization.suspended"
 		tx.state.DeleteAllSessions(o)
-		tx.message(directory.Message{Kind: directory.MessageSuspended})
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageSuspended})
 	case old.Suspended && !next.Suspended:
 		event = "organization.resumed"
-		tx.message(directory.Message{Kind: directory.MessageSuspended, Detail: directory.DetailResumed})
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageSuspended, Detail: directory.DetailResumed})
 	}
-	tx.tell(event, p.Slug, strings.Join(changed, ", "), between(tx, old, next, organizationValues)...)
-	return tx.changed(old.Created), nil
+	tx.audit(event, p.Slug, strings.Join(changed, ", "), auditDiff(tx, old, next, organizationValues)...)
+	return tx.changedResult(old.Created), nil
 }
 
-func deleteOrganization(tx *applying, o *state.Organization, p *command.DeleteOrganization) (command.Result, *directory.Error) {
-	if refusal := tx.copyIsComplete(p); refusal != nil {
+func deleteOrganization(tx *txn, o *state.Organization, p *command.DeleteOrganization) (command.Result, *directory.Error) {
+	if refusal := tx.checkCopyComplete(p); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if tx.state.Level() >= command.SeventhLevel {
@@ -80,12 +80,12 @@ func deleteOrganization(tx *applying, o *state.Organization, p *command.DeleteOr
 	}
 	state.Freezes.Delete(tx.state, &directory.Freeze{Organization: tx.organizationID})
 	tx.state.DeleteOrganization(o)
-	tx.tellByHand(directory.AuditOrganizationDeleted, o.Record().Slug, "")
-	return tx.changed(o.Record().Created), nil
+	tx.auditManual(directory.AuditOrganizationDeleted, o.Record().Slug, "")
+	return tx.changedResult(o.Record().Created), nil
 }
 
-// namesFree checks that slug, reference id and domains belong to no other organization.
-func namesFree(tx *applying, f *command.OrganizationFields) *directory.Error {
+// checkOrganizationUnique checks that slug, reference id and domains belong to no other organization.
+func checkOrganizationUnique(tx *txn, f *command.OrganizationFields) *directory.Error {
 	if holder, taken := tx.state.OrganizationBySlug(f.Slug); taken && holder.Record().ID != tx.organizationID {
 		return directory.Errorf(directory.KindConflict, "slug", "the short name %q is taken", f.Slug)
 	}
@@ -101,67 +101,67 @@ func namesFree(tx *applying, f *command.OrganizationFields) *directory.Error {
 }
 
 // writeOrganization puts an organization's record in the place of old, and tells of another list of break-glass addresses.
-func writeOrganization(tx *applying, old, next *directory.Organization) {
+func writeOrganization(tx *txn, old, next *directory.Organization) {
 	tx.state.PutOrganization(next)
-	retell(tx, old, next)
-	signOut(tx, old, next)
-	welcome(tx, old, next)
+	republishAffectedUsers(tx, old, next)
+	signOutRemovedAddresses(tx, old, next)
+	sendEnrollmentLinks(tx, old, next)
 	if !slices.Equal(old.BreakGlass, next.BreakGlass) {
-		tx.message(directory.Message{
+		tx.enqueueMessage(directory.Message{
 			Kind: directory.MessageBreakGlassList, Detail: strings.Join(old.BreakGlass, ", "),
 		})
 	}
 }
 
-// retell adds events for the people whom applications now see differently: with other attributes, or with an address that is verified or
+// republishAffectedUsers adds events for the people whom applications now see differently: with other attributes, or with an address that is verified or
 // is not any more.
-func retell(tx *applying, old, next *directory.Organization) {
-	disclosure := !slices.Equal(old.Withheld, next.Withheld) && slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
-		return r.Follows && slices.ContainsFunc(slices.Concat(old.Withheld, next.Withheld), func(name string) bool {
-			return directory.Lists(old.Withheld, name) != directory.Lists(next.Withheld, name) && directory.Overlaps(r.Attributes, name)
+func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
+	affectsRecipient := !slices.Equal(old.Withheld, next.Withheld) && slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
+		return r.FollowsFeed && slices.ContainsFunc(slices.Concat(old.Withheld, next.Withheld), func(name string) bool {
+			return directory.ListsAttribute(old.Withheld, name) != directory.ListsAttribute(next.Withheld, name) && directory.AttributesOverlap(r.Attributes, name)
 		})
 	})
 	// A copy may outlive the key or webhook that filled it, and continue with another one.
-	anyCopy := tx.state.Level() >= command.TenthLevel && !slices.Equal(old.Withheld, next.Withheld)
-	if tx.state.Level() < command.EighthLevel || !disclosure && !anyCopy && slices.Equal(old.Domains, next.Domains) {
+	withheldChanged := tx.state.Level() >= command.TenthLevel && !slices.Equal(old.Withheld, next.Withheld)
+	if tx.state.Level() < command.EighthLevel || !affectsRecipient && !withheldChanged && slices.Equal(old.Domains, next.Domains) {
 		return
 	}
 	o, _ := tx.state.Write(next.ID)
 	for user := range o.AllUsers() {
-		if disclosure || old.Verifies(user) != next.Verifies(user) || anyCopy && disclosedDifferently(user, old, next) {
-			o.Retell(user)
+		if affectsRecipient || old.IsEmailVerified(user) != next.IsEmailVerified(user) || withheldChanged && isDisclosedDifferently(user, old, next) {
+			o.RepublishUser(user)
 		}
 	}
 }
 
-// disclosedDifferently reports whether a user has an attribute that only one of two records of the organization withholds.
-func disclosedDifferently(user *directory.User, old, next *directory.Organization) bool {
+// isDisclosedDifferently reports whether a user has an attribute that only one of two records of the organization withholds.
+func isDisclosedDifferently(user *directory.User, old, next *directory.Organization) bool {
 	for name := range user.AllAttributes() {
-		if directory.Lists(old.Withheld, name) != directory.Lists(next.Withheld, name) {
+		if directory.ListsAttribute(old.Withheld, name) != directory.ListsAttribute(next.Withheld, name) {
 			return true
 		}
 	}
 	return false
 }
 
-// welcome mails a set-up link to a new root address and to new break-glass addresses.
-func welcome(tx *applying, old, next *directory.Organization) {
+// sendEnrollmentLinks mails a set-up link to a new root address and to new break-glass addresses.
+func sendEnrollmentLinks(tx *txn, old, next *directory.Organization) {
 	if tx.state.Level() < command.SecondLevel {
 		return
 	}
 	if next.RootEmail != "" && next.RootEmail != old.RootEmail {
-		tx.message(directory.Message{Kind: directory.MessageSetup, Subject: next.RootEmail})
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: next.RootEmail})
 	}
 	for _, address := range next.BreakGlass {
 		if !slices.Contains(old.BreakGlass, address) {
-			tx.message(directory.Message{Kind: directory.MessageSetup, Subject: address})
+			tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: address})
 		}
 	}
 }
 
-// signOut ends the sessions of addresses that are not the root user's or a break-glass address any more, and drops what they
+// signOutRemovedAddresses ends the sessions of addresses that are not the root user's or a break-glass address any more, and drops what they
 // signed in with.
-func signOut(tx *applying, old, next *directory.Organization) {
+func signOutRemovedAddresses(tx *txn, old, next *directory.Organization) {
 	if old.RootEmail == next.RootEmail && slices.Equal(old.BreakGlass, next.BreakGlass) {
 		return
 	}
@@ -170,7 +170,7 @@ func signOut(tx *applying, old, next *directory.Organization) {
 		return
 	}
 	for _, address := range append(slices.Clone(old.BreakGlass), old.RootEmail) {
-		tx.state.ForgetCredentials(o, address)
+		tx.state.DeleteStaleCredentials(o, address)
 	}
 	root, ok := o.RootUser()
 	if !ok {
@@ -184,9 +184,9 @@ func signOut(tx *applying, old, next *directory.Organization) {
 	})
 }
 
-// choicesKnown refuses what this release gives no meaning, and new break-glass addresses outside of the domains. Addresses
+// validateOrganizationFields refuses what this release gives no meaning, and new break-glass addresses outside of the domains. Addresses
 // that were there stay, although a domain may have been lost or be still to be proved.
-func choicesKnown(f *command.OrganizationFields, breakGlass []string) *directory.Error {
+func validateOrganizationFields(f *command.OrganizationFields, oldBreakGlass []string) *directory.Error {
 	if !f.SCIM.Valid() {
 		return directory.Errorf(directory.KindInvalid, "scim", "there is no SCIM state %d", f.SCIM)
 	}
@@ -196,13 +196,13 @@ func choicesKnown(f *command.OrganizationFields, breakGlass []string) *directory
 	if refusal := asRefusal(f.SignIn.Validate()); refusal != nil {
 		return refusal
 	}
-	if slices.Equal(f.BreakGlass, breakGlass) {
+	if slices.Equal(f.BreakGlass, oldBreakGlass) {
 		return nil
 	}
 	return asRefusal(directory.ValidateBreakGlass(f.BreakGlass, f.Domains))
 }
 
-func organizationRecord(tx *applying, f *command.OrganizationFields, created directory.Time) *directory.Organization {
+func newOrganizationRecord(tx *txn, f *command.OrganizationFields, created directory.Time) *directory.Organization {
 	return &directory.Organization{
 		ID: tx.organizationID, OrganizationFields: directory.OrganizationFields(*f), Created: created, Modified: tx.now, Version: tx.seq,
 	}
@@ -216,11 +216,11 @@ func organizationChanges(a, b *directory.Organization) (names []string) {
 	for i, v := range organizationValues(b) {
 		if !slices.Equal(before[i].items, v.items) {
 			object, _, _ := strings.Cut(v.field, ".")
-			names = append(names, cmp.Or(releasedNames[v.field], object))
+			names = append(names, cmp.Or(legacyAuditNames[v.field], object))
 		}
 	}
 	return slices.Compact(names)
 }
 
-// releasedNames are those that released audit rows have for fields, against the rule.
-var releasedNames = map[string]string{"root.email": "root.email", "scim_principal": "principal"}
+// legacyAuditNames are those that released audit rows have for fields, against the rule.
+var legacyAuditNames = map[string]string{"root.email": "root.email", "scim_principal": "principal"}

@@ -10,7 +10,7 @@ import (
 // A suspension signs everybody out in the same step and lets nobody in but owners. What it took is there again afterwards, and it is in
 // the audit log both times.
 func TestUpdateOrganization_suspended(t *testing.T) {
-	l := second(t, 2)
+	l := newSessionLedger(t, 2)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
 	l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(1), Role: directory.RoleOwner}}})
 	l.do("acme", &command.CreateUser{ID: "guest", Source: directory.SourceInvited, UserFields: command.UserFields{
@@ -18,32 +18,32 @@ func TestUpdateOrganization_suspended(t *testing.T) {
 	}})
 	local := func(n int, email string, user directory.ResourceID) *command.OpenLocalSession {
 		return &command.OpenLocalSession{
-			ID: directory.SessionID(email), Hash: number(n), Email: email, User: user, Challenge: number(n), ChallengeExpiry: l.now + 600_000_000, Lifetime: 3600_000_000,
+			ID: directory.SessionID(email), Hash: testHash(n), Email: email, User: user, Challenge: testHash(n), ChallengeExpiry: l.now + 600_000_000, Lifetime: 3600_000_000,
 		}
 	}
-	l.do("acme", l.signIn(0, 0))
-	l.do("acme", l.signIn(1, 1))
-	l.do("acme", &command.JoinSession{Session: number(0), Application: "told", Code: number(100), CodeExpiry: l.now + 60_000_000})
+	l.do("acme", l.signInCommand(0, 0))
+	l.do("acme", l.signInCommand(1, 1))
+	l.do("acme", &command.JoinSession{Session: testHash(0), Application: "told", Code: testHash(100), CodeExpiry: l.now + 60_000_000})
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, RootEmail: "root@acme.example", Suspended: true,
 	}
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
-	if sessions, told := l.sessions(), l.messages(directory.MessageLogout); sessions != "" || told != "acme told user-0 session-0" {
-		t.Errorf("sessions %q are left, applications are told %q", sessions, told)
+	if sessions, logouts := l.sessions(), l.messages(directory.MessageLogout); sessions != "" || logouts != "acme told user-0 session-0" {
+		t.Errorf("sessions %q are left, applications are told %q", sessions, logouts)
 	}
-	l.sound()
-	l.refuse("acme", l.signIn(0, 2), directory.KindForbidden)
-	l.refuse("acme", local(3, "guest@elsewhere.example", "guest"), directory.KindForbidden)
-	l.do("acme", l.signIn(1, 4))
+	l.checkAndRestore()
+	l.mustReject("acme", l.signInCommand(0, 2), directory.KindForbidden)
+	l.mustReject("acme", local(3, "guest@elsewhere.example", "guest"), directory.KindForbidden)
+	l.do("acme", l.signInCommand(1, 4))
 	l.do("acme", local(5, "root@acme.example", "root"))
 	fields.Suspended = false
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
-	l.do("acme", l.signIn(0, 2))
+	l.do("acme", l.signInCommand(0, 2))
 	l.do("acme", local(3, "guest@elsewhere.example", "guest"))
-	l.sound()
+	l.checkAndRestore()
 	for _, want := range []string{"organization.resumed acme suspended", "organization.suspended acme suspended"} {
 		found := 0
-		for _, row := range l.audit() {
+		for _, row := range l.auditLines() {
 			if row == want {
 				found++
 			}

@@ -14,10 +14,10 @@ import (
 // This file decides whether a command touches an owner. It looks at what the command changed and not at its kind, so the answer is the
 // same for every operation, also for future ones.
 
-// protectingOwners wraps a rule so that its changes are rolled back if they touch an owner. The check and the write are one step of the
+// withOwnerProtection wraps a rule so that its changes are rolled back if they touch an owner. The check and the write are one step of the
 // ledger, so no promotion can come between them.
-func protectingOwners(apply applyFunc) applyFunc {
-	return func(tx *applying, p command.Payload) (command.Result, *directory.Error) {
+func withOwnerProtection(apply applyFunc) applyFunc {
+	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) {
 		checkpoint := tx.state.Publish()
 		result, refusal := apply(tx, p)
 		before, existed := checkpoint.Organization(tx.organizationID)
@@ -25,11 +25,11 @@ func protectingOwners(apply applyFunc) applyFunc {
 		if refusal != nil || !existed || !exists || before == after {
 			return result, refusal
 		}
-		if refusal = tx.touchesOwner(before, after); refusal == nil {
+		if refusal = tx.checkOwnersUnchanged(before, after); refusal == nil {
 			return result, nil
 		}
 		tx.state.RollBack(checkpoint)
-		tx.cause, tx.lost = directory.Taking{}, nil
+		tx.cause, tx.lost = directory.LossStep{}, nil
 		if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) {
 			refusal = directory.Errorf(directory.KindForbidden, refusal.Field, "this would create or change an owner: the key needs the right owners:write")
 		}
@@ -37,24 +37,24 @@ func protectingOwners(apply applyFunc) applyFunc {
 	}
 }
 
-// touchesOwner returns a refusal if the command has changed an owner, or what makes people owners.
-func (tx *applying) touchesOwner(before, after *state.Organization) *directory.Error {
+// checkOwnersUnchanged returns a refusal if the command has changed an owner, or what makes people owners.
+func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *directory.Error {
 	if !sameOwnerRules(before.Rules().Settings(), after.Rules().Settings()) || ownerGroupDeleted(before, after) {
 		return directory.Errorf(directory.KindForbidden, "", "only an owner may say what makes owners, and what everybody is")
 	}
-	if user := tx.signInOf; user != nil && (user.Source == directory.SourceRoot || before.Standing(user.ID, tx.now).Owner) {
+	if user := tx.signInUser; user != nil && (user.Source == directory.SourceRoot || before.OwnerStatus(user.ID, tx.now).Owner) {
 		return ownerRefusal(user.ID)
 	}
 	// A deletion at the limit evicts the oldest deleted user. The caller did not choose that, and a refusal would block all deletions.
 	atLimit := state.DeletedUsers.Count(after) == directory.MaxDeletedUsers
 	for _, id := range touchedUsers(before, after) {
-		was, is := before.Standing(id, tx.now), after.Standing(id, tx.now)
+		was, is := before.OwnerStatus(id, tx.now), after.OwnerStatus(id, tx.now)
 		switch {
 		case !was.Owner && !is.Owner:
 		case atLimit && was.Deleted && is.User == nil:
 		case was.Owner != is.Owner && is.User != nil:
 			return directory.Errorf(directory.KindForbidden, "role", "only an owner may say who is an owner")
-		case was != is || !slices.Equal(rolesGiven(before, was.User), rolesGiven(after, is.User)):
+		case was != is || !slices.Equal(manualRoles(before, was.User), manualRoles(after, is.User)):
 			return ownerRefusal(id)
 		}
 	}
@@ -81,8 +81,8 @@ func touchedUsers(before, after *state.Organization) (ids []directory.ResourceID
 		return ids
 	}
 	for _, number := range slices.Sorted(maps.Keys(changes.People)) {
-		now, _ := after.UserByNumber(number)
-		if user := cmp.Or(now, changes.People[number].User); user != nil {
+		current, _ := after.UserByNumber(number)
+		if user := cmp.Or(current, changes.People[number].User); user != nil {
 			ids = append(ids, user.ID)
 		}
 	}
@@ -92,8 +92,8 @@ func touchedUsers(before, after *state.Organization) (ids []directory.ResourceID
 	return ids
 }
 
-// rolesGiven returns a user's manual roles in the organization. Teams are left out: administrators manage them for owners too.
-func rolesGiven(o *state.Organization, user *directory.User) []*directory.Grant {
+// manualRoles returns a user's manual roles in the organization. Teams are left out: administrators manage them for owners too.
+func manualRoles(o *state.Organization, user *directory.User) []*directory.Grant {
 	return slices.DeleteFunc(slices.Collect(o.GrantsOf(user.Number)), func(g *directory.Grant) bool { return g.Team != "" })
 }
 
@@ -104,7 +104,7 @@ func ownerGroupDeleted(before, after *state.Organization) bool {
 		return false
 	}
 	for number, group := range after.Changes().Groups { // any order: the result is the same
-		if _, exists := after.GroupByNumber(number); !exists && group != nil && slices.Contains(before.Rules().LeadsTo(group).Roles, directory.RoleOwner) {
+		if _, exists := after.GroupByNumber(number); !exists && group != nil && slices.Contains(before.Rules().TargetsOf(group).Roles, directory.RoleOwner) {
 			return true
 		}
 	}
@@ -116,7 +116,7 @@ func sameOwnerRules(a, b *directory.AccessSettings) bool {
 	same := func(a, b *directory.AccessRules) bool {
 		return cmp.Or(a.DefaultRole, directory.RoleMember) == cmp.Or(b.DefaultRole, directory.RoleMember) && slices.Equal(ownerGroups(a), ownerGroups(b))
 	}
-	return a == b || a.OwnerByGroup == b.OwnerByGroup && same(&a.Auto, &b.Auto) && same(&a.Manual, &b.Manual) && same(inEffect(a), inEffect(b))
+	return a == b || a.OwnerByGroup == b.OwnerByGroup && same(&a.Auto, &b.Auto) && same(&a.Manual, &b.Manual) && same(effectiveRules(a), effectiveRules(b))
 }
 
 func ownerGroups(rules *directory.AccessRules) (groups []directory.ResourceID) {
@@ -128,16 +128,16 @@ func ownerGroups(rules *directory.AccessRules) (groups []directory.ResourceID) {
 	return groups
 }
 
-// inEffect returns the rules that count now. While groups wait, that is only the default role.
-func inEffect(s *directory.AccessSettings) *directory.AccessRules {
+// effectiveRules returns the rules that count now. While groups wait, that is only the default role.
+func effectiveRules(s *directory.AccessSettings) *directory.AccessRules {
 	if s.Waiting {
-		return &directory.AccessRules{DefaultRole: s.InForce().DefaultRole}
+		return &directory.AccessRules{DefaultRole: s.ActiveRules().DefaultRole}
 	}
-	return s.InForce()
+	return s.ActiveRules()
 }
 
-// accountAt returns the user who signs in with the credentials of an address. It is nil for a break-glass address, which is not an owner.
-func accountAt(o *state.Organization, address string) *directory.User {
+// userForCredentials returns the user who signs in with the credentials of an address. It is nil for a break-glass address, which is not an owner.
+func userForCredentials(o *state.Organization, address string) *directory.User {
 	switch kind, user := o.AccountKind(address); {
 	case kind == directory.AccountBreakGlass:
 		return nil

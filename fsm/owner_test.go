@@ -17,15 +17,15 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 			Active: true, UserName: name, UserNameKey: name, Emails: []string{name}, Attributes: "{}",
 		}}
 	}
-	run := func(refused command.Payload) *FSM {
-		entry := command.Entry{Region: home.Region, Cluster: home.Cluster, At: dawn}
+	run := func(rejected command.Payload) *FSM {
+		entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: testEpoch}
 		for i, p := range []command.Payload{
 			&command.RaiseLevel{Level: command.TenthLevel},
 			&command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}},
 			user("ann"), &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}},
-			refused, user("bob"),
+			rejected, user("bob"),
 		} {
-			c := command.Command{RequestID: command.RequestID{byte(i + 1)}, Deadline: dawn + 1, Organization: "acme", Actor: "user:al", ProtectOwners: i >= 4, Payload: p}
+			c := command.Command{RequestID: command.RequestID{byte(i + 1)}, Deadline: testEpoch + 1, Organization: "acme", Actor: "user:al", ProtectOwners: i >= 4, Payload: p}
 			entry.Commands = append(entry.Commands, c.Encode())
 		}
 		entry.Commands = append(entry.Commands, entry.Commands[2]) // A retry finds its result.
@@ -46,7 +46,7 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 			facts[0]++
 		}
 		facts[1], facts[2], facts[3] = o.UserCount(directory.SourceInvited), o.GrantCount(), int(f.View().Seq())
-		if f.View().Erased("acme", "ann") {
+		if f.View().IsErased("acme", "ann") {
 			facts[4]++
 		}
 		return facts
@@ -60,13 +60,13 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 // Whatever a rule writes is gone after a rollback, and what earlier entries of the batch wrote stays.
 func TestRollBack_leavesNoTrace(t *testing.T) {
 	for seed := range uint64(3) {
-		plain, disturbed, w := newFSM(t), newFSM(t), newWorld(seed)
+		plain, disturbed, w := newFSM(t), newFSM(t), newGenerator(seed)
 		w.level = command.MaxLevel
 		for i := range 300 {
 			data, commands := w.entry(plain.View())
 			for _, c := range commands {
 				checkpoint := disturbed.state.Publish()
-				table[c.Payload.Kind()](newApplying(disturbed.state, &c), c.Payload)
+				handlers[c.Payload.Kind()](newTxn(disturbed.state, &c), c.Payload)
 				disturbed.state.RollBack(checkpoint)
 			}
 			want := apply(t, plain, uint64(i+1), data)
@@ -84,7 +84,7 @@ func TestRollBack_leavesNoTrace(t *testing.T) {
 func TestProtectOwners_deletedOwnerDoesNotBlockDeletionsAtTheLimit(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
-	l.acme(2)
+	l.withAcme(2)
 	for i := range 2 {
 		l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(i), Role: directory.RoleOwner}}})
 		l.do("acme", &command.DeleteUser{ID: userID(i)})
@@ -106,7 +106,7 @@ func TestProtectOwners_deletedOwnerDoesNotBlockDeletionsAtTheLimit(t *testing.T)
 	if err := protected(&command.DeleteUser{ID: userID(directory.MaxDeletedUsers)}); err != nil {
 		t.Errorf("deleting a member: %v", err)
 	}
-	if _, kept := l.organization("acme").DeletedUser(userID(0)); kept {
+	if _, ok := l.organization("acme").DeletedUser(userID(0)); ok {
 		t.Error("the oldest deleted user was not evicted")
 	}
 	if err := protected(&command.EraseUser{ID: userID(1)}); directory.KindOf(err) != directory.KindForbidden {
@@ -117,7 +117,7 @@ func TestProtectOwners_deletedOwnerDoesNotBlockDeletionsAtTheLimit(t *testing.T)
 // An administrator may choose everything except what makes owners and the default role. Spelling out a default changes nothing.
 func TestSameOwnerRules(t *testing.T) {
 	owners := []directory.GroupRole{{Group: "board", Role: directory.RoleOwner}}
-	present := directory.AccessSettings{OwnerByGroup: true, Manual: directory.AccessRules{Roles: owners}}
+	current := directory.AccessSettings{OwnerByGroup: true, Manual: directory.AccessRules{Roles: owners}}
 	for name, test := range map[string]struct {
 		change func(*directory.AccessSettings)
 		same   bool
@@ -132,9 +132,9 @@ func TestSameOwnerRules(t *testing.T) {
 		"no owners by group":         {func(s *directory.AccessSettings) { s.OwnerByGroup = false }, false},
 		"the mode that makes owners": {func(s *directory.AccessSettings) { s.Mode = directory.AccessManual }, false},
 	} {
-		next := present
+		next := current
 		test.change(&next)
-		if got := sameOwnerRules(&present, &next); got != test.same {
+		if got := sameOwnerRules(&current, &next); got != test.same {
 			t.Errorf("%s: same is %t", name, got)
 		}
 	}

@@ -9,12 +9,12 @@ import (
 )
 
 // putPhone lets people take their own number back whatever the policy says by now.
-func putPhone(tx *applying, o *state.Organization, p *command.PutPhone) (command.Result, *directory.Error) {
-	user, refusal := phoneOf(o, p.User, p.Number)
+func putPhone(tx *txn, o *state.Organization, p *command.PutPhone) (command.Result, *directory.Error) {
+	user, refusal := validatePhoneCommand(o, p.User, p.Number)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	if p.Number != "" && !o.Record().Phone.For(user).MayChange {
+	if p.Number != "" && !o.Record().Phone.ForUser(user).MayChange {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "number",
 			"your organization's identity provider keeps your telephone number; ask your administrator to change it there")
 	}
@@ -24,28 +24,28 @@ func putPhone(tx *applying, o *state.Organization, p *command.PutPhone) (command
 	}
 	phone.Own = p.Number
 	o.PutPhone(&phone)
-	tx.tellByHand("user.phone_changed", string(p.User), "")
-	return tx.changed(tx.now), nil
+	tx.auditManual("user.phone_changed", string(p.User), "")
+	return tx.changedResult(tx.now), nil
 }
 
-func confirmPhone(tx *applying, o *state.Organization, p *command.ConfirmPhone) (command.Result, *directory.Error) {
-	user, refusal := phoneOf(o, p.User, p.Number)
+func confirmPhone(tx *txn, o *state.Organization, p *command.ConfirmPhone) (command.Result, *directory.Error) {
+	user, refusal := validatePhoneCommand(o, p.User, p.Number)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
 	if p.Number == "" {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "number", "there is no number to confirm")
 	}
-	if refusal := tx.unused(p.Challenge, p.ChallengeExpiry, "code"); refusal != nil {
+	if refusal := tx.checkSingleUse(p.Challenge, p.ChallengeExpiry, "code"); refusal != nil {
 		return command.Result{}, refusal
 	}
 	tx.state.UseTransaction(p.Challenge, p.ChallengeExpiry)
 	o.PutPhone(o.Phone(user.Number).WithConfirmed(strings.Clone(p.Number)))
-	return tx.changed(tx.now), nil
+	return tx.changedResult(tx.now), nil
 }
 
-// phoneOf finds whose number a command is about; the number must be one, or empty.
-func phoneOf(o *state.Organization, id directory.ResourceID, number string) (*directory.User, *directory.Error) {
+// validatePhoneCommand finds whose number a command is about; the number must be one, or empty.
+func validatePhoneCommand(o *state.Organization, id directory.ResourceID, number string) (*directory.User, *directory.Error) {
 	user, ok := o.User(id)
 	if !ok {
 		return nil, directory.Errorf(directory.KindNotFound, "", "there is no user %q", id)

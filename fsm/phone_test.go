@@ -18,8 +18,8 @@ func (l *ledger) phone(i int) directory.PhoneNumber {
 	return o.PhoneNumber(user)
 }
 
-// phonePolicy changes what provisioned people may do.
-func (l *ledger) phonePolicy(policy directory.PhonePolicy) {
+// setPhonePolicy changes what provisioned people may do.
+func (l *ledger) setPhonePolicy(policy directory.PhonePolicy) {
 	l.Helper()
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, Phone: policy,
@@ -30,21 +30,21 @@ const ownPhone = "+15550101"
 
 // The policy of the time at which the number is set decides, not the one that a service saw before.
 func TestPutPhone_policy(t *testing.T) {
-	l := newLedger(t).acme(1)
-	set, back := &command.PutPhone{User: userID(0), Number: ownPhone}, &command.PutPhone{User: userID(0)}
-	l.refuse("acme", set, directory.KindForbidden)
-	l.phonePolicy(directory.PhonePolicy{MayChange: true})
+	l := newLedger(t).withAcme(1)
+	set, unset := &command.PutPhone{User: userID(0), Number: ownPhone}, &command.PutPhone{User: userID(0)}
+	l.mustReject("acme", set, directory.KindForbidden)
+	l.setPhonePolicy(directory.PhonePolicy{MayChange: true})
 	if r := l.do("acme", set); !r.Changed || l.phone(0).Number != ownPhone {
 		t.Errorf("%+v, %+v", r, l.phone(0))
 	}
 	if r := l.do("acme", set); r.Changed {
 		t.Error("the same number again changed something")
 	}
-	l.phonePolicy(directory.PhonePolicy{})
+	l.setPhonePolicy(directory.PhonePolicy{})
 	if l.phone(0).Number != "" {
 		t.Error("the number counts though nobody may choose one any more")
 	}
-	if r := l.do("acme", back); !r.Changed || l.phone(0).Own != "" {
+	if r := l.do("acme", unset); !r.Changed || l.phone(0).Own != "" {
 		t.Error("a number cannot be taken back")
 	}
 	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0)}, To: directory.SourceInvited})
@@ -56,28 +56,28 @@ func TestPutPhone_policy(t *testing.T) {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}
-	l.refuse("acme", &command.PutPhone{User: userID(7), Number: ownPhone}, directory.KindNotFound)
+	l.mustReject("acme", &command.PutPhone{User: userID(7), Number: ownPhone}, directory.KindNotFound)
 }
 
-func TestConfirmPhone_once(t *testing.T) {
-	l := newLedger(t).acme(2)
+func TestConfirmPhone_challengeIsSingleUse(t *testing.T) {
+	l := newLedger(t).withAcme(2)
 	confirm := func(user int, number string, challenge int, expires directory.Time) *command.ConfirmPhone {
 		return &command.ConfirmPhone{User: userID(user), Number: number, Challenge: directory.Hash{byte(challenge)}, ChallengeExpiry: expires}
 	}
-	l.refuse("acme", confirm(0, "", 1, l.now+1), directory.KindInvalid)
-	l.refuse("acme", confirm(0, ownPhone, 1, l.now-1), directory.KindUnauthenticated)
+	l.mustReject("acme", confirm(0, "", 1, l.now+1), directory.KindInvalid)
+	l.mustReject("acme", confirm(0, ownPhone, 1, l.now-1), directory.KindUnauthenticated)
 	l.do("acme", confirm(0, ownPhone, 1, l.now+1))
-	l.refuse("acme", confirm(0, ownPhone, 1, l.now+1), directory.KindReplayed)
-	l.refuse("acme", confirm(1, ownPhone, 1, l.now+1), directory.KindReplayed)
+	l.mustReject("acme", confirm(0, ownPhone, 1, l.now+1), directory.KindReplayed)
+	l.mustReject("acme", confirm(1, ownPhone, 1, l.now+1), directory.KindReplayed)
 	if confirmed := l.organization("acme").Phone(1).Confirmed; !slices.Equal(confirmed, []string{ownPhone}) {
 		t.Errorf("confirmed is %q", confirmed)
 	}
 }
 
 // A deleted person who is restored has the number again; of one who is erased nothing is left.
-func TestPhone_goesWithThePerson(t *testing.T) {
-	l := newLedger(t).acme(2)
-	l.phonePolicy(directory.PhonePolicy{MayChange: true})
+func TestPhone_isRestoredAndErasedWithUser(t *testing.T) {
+	l := newLedger(t).withAcme(2)
+	l.setPhonePolicy(directory.PhonePolicy{MayChange: true})
 	for i := range 2 {
 		l.do("acme", &command.PutPhone{User: userID(i), Number: ownPhone})
 	}

@@ -17,18 +17,18 @@ const (
 
 const anIssuer = "https://idp.example"
 
-// offered is a provider's document as a service that sees what is kept now offers it.
-func (l *ledger) offered(document directory.ProviderDocument, text string, at directory.Time) *command.PutProvider {
+// putProviderCommand is a provider's document as a service that sees what is kept now offers it.
+func (l *ledger) putProviderCommand(document directory.ProviderDocument, text string, at directory.Time) *command.PutProvider {
 	put := &command.PutProvider{Issuer: anIssuer, Document: document, Text: text, Fetched: at}
 	if p, ok := l.fsm.View().Provider(anIssuer); ok {
-		put.Seen = p.Copy(document).Hash()
+		put.Seen = p.CachedCopy(document).Hash()
 	}
 	return put
 }
 
 func TestPutProvider(t *testing.T) {
 	const metadata, keys = directory.ProviderMetadata, directory.ProviderKeys
-	l := newLedger(t).acme(0).raised()
+	l := newLedger(t).withAcme(0).raiseToLevel2()
 	for _, c := range []struct {
 		name     string
 		document directory.ProviderDocument
@@ -36,60 +36,60 @@ func TestPutProvider(t *testing.T) {
 		at       directory.Time
 		want     string // what is kept, with its age in minutes
 	}{
-		{"nothing yet", metadata, "", dawn - 9*aMinute, ""},
-		{"first", metadata, "m", dawn - 9*aMinute, "m 9"},
-		{"the other document", keys, "k", dawn - 9*aMinute, "m 9 k 9"},
-		{"same keys, soon after", keys, "", dawn, "m 9 k 9"},
-		{"the same text, soon after", keys, "k", dawn, "m 9 k 9"},
-		{"other keys", keys, "k2", dawn - aMinute, "m 9 k2 1"},
-		{"older keys", keys, "k3", dawn - 2*aMinute, "m 9 k2 1"},
-		{"as old", metadata, "old", dawn - 9*aMinute, "m 9 k2 1"},
-		{"from the future", metadata, "m2", dawn + anHour, "m2 0 k2 1"},
+		{"nothing yet", metadata, "", testEpoch - 9*aMinute, ""},
+		{"first", metadata, "m", testEpoch - 9*aMinute, "m 9"},
+		{"the other document", keys, "k", testEpoch - 9*aMinute, "m 9 k 9"},
+		{"same keys, soon after", keys, "", testEpoch, "m 9 k 9"},
+		{"the same text, soon after", keys, "k", testEpoch, "m 9 k 9"},
+		{"other keys", keys, "k2", testEpoch - aMinute, "m 9 k2 1"},
+		{"older keys", keys, "k3", testEpoch - 2*aMinute, "m 9 k2 1"},
+		{"as old", metadata, "old", testEpoch - 9*aMinute, "m 9 k2 1"},
+		{"from the future", metadata, "m2", testEpoch + anHour, "m2 0 k2 1"},
 	} {
 		before := l.fsm.View().Seq()
-		r := l.do("", l.offered(c.document, c.text, c.at))
-		if got := l.keptAges(); got != c.want {
+		r := l.do("", l.putProviderCommand(c.document, c.text, c.at))
+		if got := l.storedDocuments(); got != c.want {
 			t.Errorf("%s: %q is kept, want %q", c.name, got, c.want)
 		}
 		if p, ok := l.fsm.View().Provider(anIssuer); ok && (r.Changed != (p.Version > before) || r.Version != p.Version) {
 			t.Errorf("%s: %+v of version %d", c.name, r, p.Version)
 		}
-		l.sound()
+		l.checkAndRestore()
 	}
 	l.now += 10 * aMinute
-	l.do("", l.offered(keys, "", l.now-aMinute))
-	l.do("", l.offered(metadata, "", l.now))
-	if got := l.keptAges(); got != "m2 10 k2 1" {
+	l.do("", l.putProviderCommand(keys, "", l.now-aMinute))
+	l.do("", l.putProviderCommand(metadata, "", l.now))
+	if got := l.storedDocuments(); got != "m2 10 k2 1" {
 		t.Errorf("ten minutes later %q is kept", got)
 	}
 	l.now += anHour
-	short := l.offered(metadata, "", l.now)
+	short := l.putProviderCommand(metadata, "", l.now)
 	short.Life = 4 * aMinute
 	l.do("", short)
 	l.now += 2 * aMinute
-	l.do("", l.offered(metadata, "", l.now))
-	if p, _ := l.fsm.View().Provider(anIssuer); l.keptAges() != "m2 0 k2 63" || p.Metadata.Life != 0 {
-		t.Errorf("what lives for a moment is noted each time: %q, %+v", l.keptAges(), p.Metadata)
+	l.do("", l.putProviderCommand(metadata, "", l.now))
+	if p, _ := l.fsm.View().Provider(anIssuer); l.storedDocuments() != "m2 0 k2 63" || p.Metadata.TTL != 0 {
+		t.Errorf("what lives for a moment is noted each time: %q, %+v", l.storedDocuments(), p.Metadata)
 	}
 }
 
-// keptAges is what is kept, and how many minutes old.
-func (l *ledger) keptAges() (text string) {
+// storedDocuments is what is kept, and how many minutes old.
+func (l *ledger) storedDocuments() (text string) {
 	p, ok := l.fsm.View().Provider(anIssuer)
 	if !ok {
 		return ""
 	}
-	for _, kept := range []directory.ProviderCopy{p.Metadata, p.Keys} {
-		if kept.Text != "" {
-			text += fmt.Sprint(kept.Text, " ", (l.now-kept.Fetched)/aMinute, " ")
+	for _, stored := range []directory.ProviderCopy{p.Metadata, p.Keys} {
+		if stored.Text != "" {
+			text += fmt.Sprint(stored.Text, " ", (l.now-stored.Fetched)/aMinute, " ")
 		}
 	}
 	return text[:len(text)-1]
 }
 
-func TestPutProvider_refuses(t *testing.T) {
-	l := newLedger(t).acme(0).raised()
-	l.do("", l.offered(directory.ProviderKeys, "k", dawn-1))
+func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
+	l := newLedger(t).withAcme(0).raiseToLevel2()
+	l.do("", l.putProviderCommand(directory.ProviderKeys, "k", testEpoch-1))
 	for name, c := range map[string]struct {
 		change func(*command.PutProvider)
 		want   directory.Kind
@@ -98,7 +98,7 @@ func TestPutProvider_refuses(t *testing.T) {
 		"long issuer":      {func(p *command.PutProvider) { p.Issuer = string(make([]byte, directory.MaxIssuer+1)) }, directory.KindInvalid},
 		"another document": {func(p *command.PutProvider) { p.Document = 3 }, directory.KindInvalid},
 		"large":            {func(p *command.PutProvider) { p.Text = string(make([]byte, directory.MaxProviderDocument+1)) }, directory.KindTooLarge},
-		"lives too long":   {func(p *command.PutProvider) { p.Life = directory.MaxProviderLife + 1 }, directory.KindInvalid},
+		"lives too long":   {func(p *command.PutProvider) { p.Life = directory.MaxProviderTTL + 1 }, directory.KindInvalid},
 		"lives backwards":  {func(p *command.PutProvider) { p.Life = -1 }, directory.KindInvalid},
 		"many moves":       {func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 11) }, directory.KindTooLarge},
 		"nothing moves":    {func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 1) }, directory.KindTooLarge},
@@ -107,29 +107,29 @@ func TestPutProvider_refuses(t *testing.T) {
 		"confirms another": {func(p *command.PutProvider) { p.Seen[0]++; p.Text = "" }, directory.KindStale},
 	} {
 		t.Run(name, func(t *testing.T) {
-			put := l.offered(directory.ProviderKeys, "k2", dawn)
+			put := l.putProviderCommand(directory.ProviderKeys, "k2", testEpoch)
 			c.change(put)
-			l.refuse("", put, c.want)
+			l.mustReject("", put, c.want)
 		})
 	}
-	if got := l.keptAges(); got != "k 0" {
+	if got := l.storedDocuments(); got != "k 0" {
 		t.Errorf("%q is kept", got)
 	}
 }
 
 // A move is told once, whichever nodes saw it, and the newest ten stay.
-func TestPutProvider_moves(t *testing.T) {
-	l := newLedger(t).acme(0).raised()
+func TestPutProvider_recordsEndpointChanges(t *testing.T) {
+	l := newLedger(t).withAcme(0).raiseToLevel2()
 	put := func(text, from, to string) *command.PutProvider {
 		l.now += aMinute
-		p := l.offered(directory.ProviderMetadata, text, l.now)
+		p := l.putProviderCommand(directory.ProviderMetadata, text, l.now)
 		p.Moves = []directory.ProviderMove{{Endpoint: "jwks_uri", From: from, To: to, At: 7}}
 		return p
 	}
-	l.do("", l.offered(directory.ProviderMetadata, "0", l.now))
+	l.do("", l.putProviderCommand(directory.ProviderMetadata, "0", l.now))
 	first, late := put("1", "a", "b"), put("1", "a", "b")
 	l.do("", first)
-	l.refuse("", late, directory.KindStale)
+	l.mustReject("", late, directory.KindStale)
 	late.Seen = (&directory.ProviderCopy{Text: "1"}).Hash()
 	l.do("", late) // as a service that looks again does, except that it would tell of no move
 	p, _ := l.fsm.View().Provider(anIssuer)
@@ -144,18 +144,18 @@ func TestPutProvider_moves(t *testing.T) {
 	if len(p.Moves) != directory.MaxProviderMoves || p.Moves[0].From != "2" || p.Moves[9].To != "12" || p.Moves[9].At != l.now {
 		t.Errorf("moves %+v", p.Moves)
 	}
-	l.do("", l.offered(directory.ProviderKeys, "k", l.now))
-	if again, _ := l.fsm.View().Provider(anIssuer); !reflect.DeepEqual(again.Moves, p.Moves) {
-		t.Errorf("keys change the moves: %+v", again.Moves)
+	l.do("", l.putProviderCommand(directory.ProviderKeys, "k", l.now))
+	if after, _ := l.fsm.View().Provider(anIssuer); !reflect.DeepEqual(after.Moves, p.Moves) {
+		t.Errorf("keys change the moves: %+v", after.Moves)
 	}
-	l.sound()
+	l.checkAndRestore()
 }
 
 // Over the bound the issuers that no connection names go; where all are named a further one is refused.
 func TestPutProvider_bounded(t *testing.T) {
-	l := newLedger(t).acme(0).raised()
+	l := newLedger(t).withAcme(0).raiseToLevel2()
 	put := func(issuer string) *command.PutProvider {
-		return &command.PutProvider{Issuer: issuer, Document: directory.ProviderKeys, Text: "k", Fetched: dawn}
+		return &command.PutProvider{Issuer: issuer, Document: directory.ProviderKeys, Text: "k", Fetched: testEpoch}
 	}
 	l.do("", put(anIssuer))
 	for i := range directory.MaxProviders - 1 {
@@ -170,6 +170,6 @@ func TestPutProvider_bounded(t *testing.T) {
 		l.do("acme", &command.PutConnection{ID: directory.ConnectionID(issuer), Issuer: issuer, ClientID: "client"})
 		l.do("", put(issuer))
 	}
-	l.refuse("", put("https://more"), directory.KindTooLarge)
-	l.do("", l.offered(directory.ProviderMetadata, "m", dawn))
+	l.mustReject("", put("https://more"), directory.KindTooLarge)
+	l.do("", l.putProviderCommand(directory.ProviderMetadata, "m", testEpoch))
 }

@@ -7,13 +7,13 @@ import (
 	"domicile/fsm/directory"
 )
 
-// granting makes a command about roles, teams, what people have in them, or what groups lead to.
-func (w *world) granting(org directory.OrganizationID) command.Payload {
+// accessCommand makes a command about roles, teams, what people have in them, or what groups lead to.
+func (w *generator) accessCommand(org directory.OrganizationID) command.Payload {
 	switch n := w.IntN(40); {
 	case n < 4:
 		p := &command.PutRole{ID: w.role(), RoleFields: directory.RoleFields{Name: w.name("Role ", 3)}}
 		if role, ok := w.view.Role(p.ID); ok {
-			p.ExpectVersion = w.expect(role.Version)
+			p.ExpectVersion = w.expectedVersion(role.Version)
 		}
 		return p
 	case n < 5:
@@ -41,7 +41,7 @@ func (w *world) granting(org directory.OrganizationID) command.Payload {
 }
 
 // restoreLoss gives people back a part of what was taken away lately, or ends that.
-func (w *world) restoreLoss(org directory.OrganizationID) command.Payload {
+func (w *generator) restoreLoss(org directory.OrganizationID) command.Payload {
 	p := new(command.RestoreLoss)
 	o, ok := w.view.Organization(org)
 	if !ok {
@@ -72,7 +72,7 @@ func (w *world) restoreLoss(org directory.OrganizationID) command.Payload {
 }
 
 // invite makes a command about somebody who may not come in time.
-func (w *world) invite(org directory.OrganizationID) command.Payload {
+func (w *generator) invite(org directory.OrganizationID) command.Payload {
 	if o, ok := w.view.Organization(org); ok && w.IntN(3) == 0 {
 		for user := range o.Users(directory.SourceInvited, 0) {
 			if _, open := o.Invitation(user.ID); open {
@@ -93,7 +93,7 @@ func (w *world) invite(org directory.OrganizationID) command.Payload {
 }
 
 // role is one that the operator added, sometimes one that is ranked.
-func (w *world) role() directory.RoleID {
+func (w *generator) role() directory.RoleID {
 	if w.IntN(4) == 0 {
 		return directory.RoleAdministrator
 	}
@@ -101,10 +101,10 @@ func (w *world) role() directory.RoleID {
 }
 
 // team returns the id of a team that is kept or that a group makes, sometimes of none.
-func (w *world) team(org directory.OrganizationID) directory.TeamID {
+func (w *generator) team(org directory.OrganizationID) directory.TeamID {
 	ids := []directory.TeamID{directory.TeamID(w.name("team", 4))}
 	if o, ok := w.view.Organization(org); ok {
-		for team := range o.KeptTeamsFromName("") {
+		for team := range o.StoredTeamsFromName("") {
 			ids = append(ids, team.ID)
 		}
 		for group := range o.AllGroups() {
@@ -114,12 +114,12 @@ func (w *world) team(org directory.OrganizationID) directory.TeamID {
 	return ids[w.IntN(len(ids))]
 }
 
-func (w *world) putTeam(org directory.OrganizationID) *command.PutTeam {
+func (w *generator) putTeam(org directory.OrganizationID) *command.PutTeam {
 	p := &command.PutTeam{ID: directory.TeamID(w.name("team", 4)), TeamFields: directory.TeamFields{Name: w.name("Group", 8)}}
 	if o, ok := w.view.Organization(org); ok && w.IntN(2) == 0 {
 		p.ID = w.team(org)
-		if team, ok := o.KeptTeam(p.ID); ok {
-			p.ExpectVersion = w.expect(team.Version)
+		if team, ok := o.StoredTeam(p.ID); ok {
+			p.ExpectVersion = w.expectedVersion(team.Version)
 		}
 	}
 	p.NameKey = directory.Fold(p.Name)
@@ -127,7 +127,7 @@ func (w *world) putTeam(org directory.OrganizationID) *command.PutTeam {
 }
 
 // grant is mostly one that is possible, to few people, so that they are replaced and overridden.
-func (w *world) grant(org directory.OrganizationID) command.Grant {
+func (w *generator) grant(org directory.OrganizationID) command.Grant {
 	g := command.Grant{User: w.resource(), Role: w.role()}
 	if o, ok := w.view.Organization(org); ok && w.IntN(20) > 0 {
 		for user := range o.AllUsers() {
@@ -148,14 +148,14 @@ func (w *world) grant(org directory.OrganizationID) command.Grant {
 	return g
 }
 
-func (w *world) putAccess(org directory.OrganizationID) *command.PutAccess {
+func (w *generator) putAccess(org directory.OrganizationID) *command.PutAccess {
 	p := new(command.PutAccess)
 	o, ok := w.view.Organization(org)
 	if !ok {
 		return p
 	}
-	present, groups := o.Rules().Settings(), slices.Collect(o.AllGroups())
-	p.ExpectVersion, p.Settings = present.Version, *present
+	current, groups := o.Rules().Settings(), slices.Collect(o.AllGroups())
+	p.ExpectVersion, p.Settings = current.Version, *current
 	s := &p.Settings
 	s.Waiting, s.OwnerByGroup = w.IntN(8) == 0, true
 	if w.IntN(3) == 0 {

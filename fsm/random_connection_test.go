@@ -6,8 +6,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// connecting makes a command about connection requests, domains, applications, keys or providers.
-func (w *world) connecting(org directory.OrganizationID) command.Payload {
+// connectionCommand makes a command about connection requests, domains, applications, keys or providers.
+func (w *generator) connectionCommand(org directory.OrganizationID) command.Payload {
 	switch n := w.IntN(40); {
 	case n < 6:
 		return w.putConnectionRequest(org)
@@ -33,13 +33,13 @@ func (w *world) connecting(org directory.OrganizationID) command.Payload {
 }
 
 // putProvider keeps what a node saw that mostly knows what is kept.
-func (w *world) putProvider() *command.PutProvider {
+func (w *generator) putProvider() *command.PutProvider {
 	p := &command.PutProvider{
 		Issuer: w.name("https://idp", 3), Document: directory.ProviderDocument(1 + w.IntN(2)),
 		Fetched: w.now + 60_000_000 - directory.Time(w.IntN(60))*120_000_000, Life: directory.Time(w.IntN(3)) * 300_000_000,
 	}
-	if held, ok := w.view.Provider(p.Issuer); ok && w.IntN(5) > 0 {
-		p.Seen = held.Copy(p.Document).Hash()
+	if stored, ok := w.view.Provider(p.Issuer); ok && w.IntN(5) > 0 {
+		p.Seen = stored.CachedCopy(p.Document).Hash()
 	}
 	if w.IntN(2) == 0 {
 		p.Text = w.name("document", 3)
@@ -50,8 +50,8 @@ func (w *world) putProvider() *command.PutProvider {
 	return p
 }
 
-// pin offers a signing algorithm, or answers an offer.
-func (w *world) pin(org directory.OrganizationID) command.Payload {
+// algorithmCommand offers a signing algorithm, or answers an offer.
+func (w *generator) algorithmCommand(org directory.OrganizationID) command.Payload {
 	connection := directory.ConnectionID(w.name(string(org)+"-connection", 2))
 	if w.IntN(2) == 0 {
 		return &command.OfferAlgorithm{Connection: connection, Algorithm: w.algorithm()}
@@ -60,18 +60,18 @@ func (w *world) pin(org directory.OrganizationID) command.Payload {
 }
 
 // algorithm is of a token, rarely not told.
-func (w *world) algorithm() string {
+func (w *generator) algorithm() string {
 	if w.IntN(6) == 0 {
 		return ""
 	}
 	return w.name("ES", 3)
 }
 
-func (w *world) request() directory.ConnectionRequestID {
+func (w *generator) request() directory.ConnectionRequestID {
 	return directory.ConnectionRequestID(w.name("request", 4))
 }
 
-func (w *world) domain() string {
+func (w *generator) domain() string {
 	if w.IntN(20) == 0 {
 		return "Not a domain"
 	}
@@ -79,7 +79,7 @@ func (w *world) domain() string {
 }
 
 // domains returns some domains or none, rarely one that may not be.
-func (w *world) domains() (list []string) {
+func (w *generator) domains() (list []string) {
 	if w.IntN(3) == 0 {
 		return nil
 	}
@@ -95,7 +95,7 @@ func (w *world) domains() (list []string) {
 }
 
 // breakGlass returns a few addresses in some of the domains, sometimes one that may not be.
-func (w *world) breakGlass(domains ...string) (list []string) {
+func (w *generator) breakGlass(domains ...string) (list []string) {
 	for range max(0, w.IntN(4)-1) {
 		if len(domains) > 0 {
 			list = append(list, w.name("glass", 3)+"@"+domains[w.IntN(len(domains))])
@@ -107,7 +107,7 @@ func (w *world) breakGlass(domains ...string) (list []string) {
 	return list
 }
 
-func (w *world) choices() directory.ConnectionSettings {
+func (w *generator) connectionSettings() directory.ConnectionSettings {
 	s := directory.ConnectionSettings{AuthMethod: directory.AuthBasic, MaxAge: int64(w.IntN(2)) * 60, JustInTime: w.IntN(2) == 0}
 	if w.IntN(3) == 0 {
 		s.AuthMethod, s.Scopes, s.Prompt = directory.AuthPrivateKey, []string{"groups"}, "login"
@@ -115,7 +115,7 @@ func (w *world) choices() directory.ConnectionSettings {
 	return s
 }
 
-func (w *world) secret() seal.Sealed {
+func (w *generator) secret() seal.Sealed {
 	if w.IntN(3) == 0 {
 		return nil
 	}
@@ -123,12 +123,12 @@ func (w *world) secret() seal.Sealed {
 }
 
 // secretExpires returns few times, so that some stay the same.
-func (w *world) secretExpires() directory.Time { return dawn * directory.Time(w.IntN(3)) / 2 }
+func (w *generator) secretExpires() directory.Time { return testEpoch * directory.Time(w.IntN(3)) / 2 }
 
-func (w *world) putConnectionRequest(org directory.OrganizationID) *command.PutConnectionRequest {
+func (w *generator) putConnectionRequest(org directory.OrganizationID) *command.PutConnectionRequest {
 	p := &command.PutConnectionRequest{ID: w.request(), Connection: directory.ConnectionID(w.name(string(org)+"-connection", 3))}
 	p.Issuer, p.ClientID, p.ClientSecret = w.name("https://idp", 2), w.name("client", 9), w.secret()
-	p.SecretExpires, p.ConnectionSettings = w.secretExpires(), w.choices()
+	p.SecretExpires, p.ConnectionSettings = w.secretExpires(), w.connectionSettings()
 	p.Domains = w.domains()
 	p.BreakGlass, p.Phone.MayChange = w.breakGlass(p.Domains...), w.IntN(2) == 0
 	if o, ok := w.view.Organization(org); ok {
@@ -151,22 +151,22 @@ func (w *world) putConnectionRequest(org directory.OrganizationID) *command.PutC
 }
 
 // stepConnectionRequest mostly takes a step that the request may take.
-func (w *world) stepConnectionRequest(org directory.OrganizationID) *command.StepConnectionRequest {
+func (w *generator) stepConnectionRequest(org directory.OrganizationID) *command.StepConnectionRequest {
 	p := &command.StepConnectionRequest{ID: w.request(), To: directory.ConnectionRequestState(w.IntN(7)), Note: w.name("note ", 3)}
 	o, ok := w.view.Organization(org)
 	if !ok {
 		return p
 	}
 	for request := range o.ConnectionRequests() {
-		if _, there := o.ConnectionRequest(p.ID); there && w.IntN(3) > 0 {
+		if _, ok := o.ConnectionRequest(p.ID); ok && w.IntN(3) > 0 {
 			continue
 		}
-		p.ID, p.ExpectVersion = request.ID, w.expect(request.Version)
+		p.ID, p.ExpectVersion = request.ID, w.expectedVersion(request.Version)
 		if w.IntN(5) == 0 {
 			continue
 		}
 		for to := directory.ConnectionRequestDraft; to <= directory.ConnectionRequestDisabled; to++ {
-			if request.State.May(to) {
+			if request.State.CanTransitionTo(to) {
 				p.To = to // the last is the one that leads on
 			}
 		}
@@ -175,7 +175,7 @@ func (w *world) stepConnectionRequest(org directory.OrganizationID) *command.Ste
 }
 
 // checkDomain mostly looks for the challenge of a claim that is there.
-func (w *world) checkDomain(org directory.OrganizationID) *command.CheckDomain {
+func (w *generator) checkDomain(org directory.OrganizationID) *command.CheckDomain {
 	p := &command.CheckDomain{Name: w.domain(), Challenge: "challenge0", Found: w.IntN(3) > 0}
 	if o, ok := w.view.Organization(org); ok {
 		for domain := range o.Domains() {
@@ -187,7 +187,7 @@ func (w *world) checkDomain(org directory.OrganizationID) *command.CheckDomain {
 	return p
 }
 
-func (w *world) putSigningKey() *command.PutSigningKey {
+func (w *generator) putSigningKey() *command.PutSigningKey {
 	p := &command.PutSigningKey{
 		ID: w.name("key", 9), Use: directory.KeyIDToken, Private: seal.Sealed("private"), Public: w.name("public", 9),
 	}

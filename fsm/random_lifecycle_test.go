@@ -5,20 +5,20 @@ import (
 	"domicile/fsm/directory"
 )
 
-// lifecycle makes a command of large changes, the sync log and the tools for users.
-func (w *world) lifecycle(org directory.OrganizationID) command.Payload {
-	user, _ := w.aim(org, w.resource(), w.group())
+// lifecycleCommand makes a command of large changes, the sync log and the tools for users.
+func (w *generator) lifecycleCommand(org directory.OrganizationID) command.Payload {
+	user, _ := w.preferExisting(org, w.resource(), w.group())
 	switch n := w.IntN(20); {
 	case n < 5:
-		return &command.StageMembers{Change: w.change(), Add: w.resources(org), Remove: w.resources(org)}
+		return &command.StageMembers{Change: w.changeID(), Add: w.resources(org), Remove: w.resources(org)}
 	case n < 8:
 		return &command.AppendSyncLog{Rows: w.syncRows()}
 	case n < 10:
 		return &command.MarkNotified{Failures: uint64(w.IntN(20))}
 	case n < 14:
-		return &command.RestoreUser{ID: w.deleted(org)}
+		return &command.RestoreUser{ID: w.deletedUserID(org)}
 	case n < 16:
-		return &command.EraseUser{ID: w.deleted(org)}
+		return &command.EraseUser{ID: w.deletedUserID(org)}
 	case n < 19:
 		return &command.ConvertUsers{IDs: append(w.resources(org), user), To: directory.Source(1 + w.IntN(20)/9)}
 	default:
@@ -26,22 +26,22 @@ func (w *world) lifecycle(org directory.OrganizationID) command.Payload {
 	}
 }
 
-// change returns the id of a staged change, sometimes none.
-func (w *world) change() directory.ChangeID { return directory.ChangeID{15: byte(w.IntN(4))} }
+// changeID returns the id of a staged change, sometimes none.
+func (w *generator) changeID() directory.ChangeID { return directory.ChangeID{15: byte(w.IntN(4))} }
 
-// staged returns a staged change that is there, sometimes none or another.
-func (w *world) staged(org directory.OrganizationID) directory.ChangeID {
-	change := w.change()
+// stagedChangeID returns a staged change that is there, sometimes none or another.
+func (w *generator) stagedChangeID(org directory.OrganizationID) directory.ChangeID {
+	change := w.changeID()
 	if o, ok := w.view.Organization(org); ok {
-		if _, ok := o.Staged(change); ok || w.IntN(20) == 0 {
+		if _, ok := o.StagedChange(change); ok || w.IntN(20) == 0 {
 			return change
 		}
 	}
 	return directory.ChangeID{}
 }
 
-// deleted returns the id of a deleted user where there is one.
-func (w *world) deleted(org directory.OrganizationID) directory.ResourceID {
+// deletedUserID returns the id of a deleted user where there is one.
+func (w *generator) deletedUserID(org directory.OrganizationID) directory.ResourceID {
 	id := w.resource()
 	if o, ok := w.view.Organization(org); ok {
 		for found := range o.DeletedUsers() {
@@ -54,7 +54,7 @@ func (w *world) deleted(org directory.OrganizationID) directory.ResourceID {
 	return id
 }
 
-func (w *world) note() *directory.SyncNote {
+func (w *generator) note() *directory.SyncNote {
 	if w.IntN(3) > 0 {
 		return nil
 	}
@@ -65,7 +65,7 @@ func (w *world) note() *directory.SyncNote {
 	return note
 }
 
-func (w *world) syncRows() []directory.SyncRow {
+func (w *generator) syncRows() []directory.SyncRow {
 	var rows []directory.SyncRow
 	for range w.IntN(4) {
 		row := directory.SyncRow{

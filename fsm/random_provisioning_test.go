@@ -5,8 +5,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// provisioning makes a random command about settings, OAuth clients, tokens or schemas.
-func (w *world) provisioning(org directory.OrganizationID) command.Payload {
+// provisioningCommand makes a random command about settings, OAuth clients, tokens or schemas.
+func (w *generator) provisioningCommand(org directory.OrganizationID) command.Payload {
 	urn := w.urn()
 	switch n := w.IntN(20); {
 	case n < 2:
@@ -30,10 +30,10 @@ func (w *world) provisioning(org directory.OrganizationID) command.Payload {
 	}
 }
 
-func (w *world) token() directory.TokenID { return directory.TokenID(w.name("token", 8)) }
+func (w *generator) token() directory.TokenID { return directory.TokenID(w.name("token", 8)) }
 
 // client returns one of an organization's clients, sometimes another's.
-func (w *world) scimClient(org directory.OrganizationID) directory.SCIMClientID {
+func (w *generator) scimClient(org directory.OrganizationID) directory.SCIMClientID {
 	if w.IntN(8) == 0 {
 		return "org0-client0"
 	}
@@ -41,15 +41,15 @@ func (w *world) scimClient(org directory.OrganizationID) directory.SCIMClientID 
 }
 
 // urn returns one of few URNs, two of which differ in letter case only.
-func (w *world) urn() string {
+func (w *generator) urn() string {
 	if w.IntN(8) == 0 {
 		return "URN:xx:s0"
 	}
 	return w.name("urn:xx:s", 3)
 }
 
-func (w *world) putSettings() *command.PutSettings {
-	p := &command.PutSettings{ExpectVersion: w.expect(w.view.Settings().Version)}
+func (w *generator) putSettings() *command.PutSettings {
+	p := &command.PutSettings{ExpectVersion: w.expectedVersion(w.view.Settings().Version)}
 	for range w.IntN(3) {
 		p.Plans = append(p.Plans, directory.Plan{Name: w.name("plan", 2), SCIM: w.IntN(2) == 0})
 	}
@@ -62,7 +62,7 @@ func (w *world) putSettings() *command.PutSettings {
 }
 
 // createToken makes mostly what is allowed: a bearer token, an access token, or one with its refresh token.
-func (w *world) createToken(org directory.OrganizationID) *command.CreateToken {
+func (w *generator) createToken(org directory.OrganizationID) *command.CreateToken {
 	p := new(command.CreateToken)
 	client := w.scimClient(org)
 	for _, kind := range [][]directory.TokenKind{
@@ -85,7 +85,7 @@ func (w *world) createToken(org directory.OrganizationID) *command.CreateToken {
 	return p
 }
 
-func (w *world) touchTokens() *command.TouchTokens {
+func (w *generator) touchTokens() *command.TouchTokens {
 	p := new(command.TouchTokens)
 	for range w.IntN(4) {
 		p.Uses = append(p.Uses, command.TokenUse{
@@ -96,11 +96,11 @@ func (w *world) touchTokens() *command.TouchTokens {
 	return p
 }
 
-func (w *world) putSchema(org directory.OrganizationID, urn string) *command.PutSchema {
+func (w *generator) putSchema(org directory.OrganizationID, urn string) *command.PutSchema {
 	p := &command.PutSchema{URN: urn, Resource: "User", Document: w.name(`{"n":`, 2) + "}"}
 	if o, ok := w.view.Organization(org); ok {
 		if schema, ok := o.Schema(urn); ok {
-			p.ExpectVersion = w.expect(schema.Version)
+			p.ExpectVersion = w.expectedVersion(schema.Version)
 		}
 	}
 	switch w.IntN(12) {
@@ -116,8 +116,8 @@ func (w *world) putSchema(org directory.OrganizationID, urn string) *command.Put
 	return p
 }
 
-// values returns the members that a document holds of extension schemas.
-func (w *world) values() string {
+// extensionAttributes returns the members that a document holds of extension schemas.
+func (w *generator) extensionAttributes() string {
 	if w.IntN(4) == 0 {
 		return w.name(`,"urn:xx:s`, 3) + `":{"a":1}`
 	}

@@ -7,9 +7,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// signing makes a command about sessions, sign-in without an identity provider, tries or messages.
-func (w *world) signing(org directory.OrganizationID) command.Payload {
-	user, _ := w.aim(org, w.resource(), w.group())
+// sessionCommand makes a command about sessions, sign-in without an identity provider, tries or messages.
+func (w *generator) sessionCommand(org directory.OrganizationID) command.Payload {
+	user, _ := w.preferExisting(org, w.resource(), w.group())
 	switch n := w.IntN(44); {
 	case n < 5:
 		return w.endSessions(org, user)
@@ -48,7 +48,7 @@ func (w *world) signing(org directory.OrganizationID) command.Payload {
 	case n < 35:
 		return w.deleteLink(org, user)
 	case n < 36:
-		return w.pin(org)
+		return w.algorithmCommand(org)
 	case n < 37:
 		return &command.RemindSecret{Connection: directory.ConnectionID(w.name(string(org)+"-connection", 2)), Stage: uint8(w.IntN(5))}
 	case n < 38:
@@ -62,23 +62,23 @@ func (w *world) signing(org directory.OrganizationID) command.Payload {
 	}
 }
 
-func (w *world) application() directory.ApplicationID {
+func (w *generator) application() directory.ApplicationID {
 	return directory.ApplicationID(w.name("application", 3))
 }
 
-func (w *world) putApplication() *command.PutApplication {
+func (w *generator) putApplication() *command.PutApplication {
 	p := &command.PutApplication{ID: w.application(), ApplicationFields: directory.ApplicationFields{Name: w.name("App ", 3), RedirectURIs: []string{"https://app.example/callback"}}}
 	if w.IntN(3) > 0 {
 		p.BackChannelURI = "https://app.example/logout"
 	}
-	if present, ok := w.view.Application(p.ID); ok {
-		p.ExpectVersion = w.expect(present.Version)
+	if current, ok := w.view.Application(p.ID); ok {
+		p.ExpectVersion = w.expectedVersion(current.Version)
 	}
 	return p
 }
 
 // anySession returns the hash of some session, mostly of the organization, sometimes of none.
-func (w *world) anySession(org directory.OrganizationID) directory.Hash {
+func (w *generator) anySession(org directory.OrganizationID) directory.Hash {
 	for o := range w.view.Organizations() {
 		for s := range o.Sessions() {
 			if o.Record().ID == org && w.IntN(2) == 0 || w.IntN(9) == 0 {
@@ -90,7 +90,7 @@ func (w *world) anySession(org directory.OrganizationID) directory.Hash {
 }
 
 // address returns one that means something to the organization, or anybody's.
-func (w *world) address(org directory.OrganizationID) string {
+func (w *generator) address(org directory.OrganizationID) string {
 	if o, ok := w.view.Organization(org); ok && w.IntN(4) > 0 {
 		known := slices.Clone(o.Record().BreakGlass)
 		for credentials := range o.AllCredentials() {
@@ -107,7 +107,7 @@ func (w *world) address(org directory.OrganizationID) string {
 }
 
 // setup follows an address's link, mostly, or none.
-func (w *world) setup(org directory.OrganizationID, email string) (by command.Setup) {
+func (w *generator) setup(org directory.OrganizationID, email string) (by command.Setup) {
 	if o, ok := w.view.Organization(org); ok && w.IntN(3) > 0 {
 		if credentials, ok := o.Credentials(email); ok && len(credentials.Links) > 0 {
 			by.Link = credentials.Links[w.IntN(len(credentials.Links))].Hash
@@ -122,7 +122,7 @@ func (w *world) setup(org directory.OrganizationID, email string) (by command.Se
 	return by
 }
 
-func (w *world) countAttempt() *command.CountAttempt {
+func (w *generator) countAttempt() *command.CountAttempt {
 	p := &command.CountAttempt{Expires: w.now + directory.Time(w.IntN(60_000_000)) - 1_000_000, Void: w.IntN(2) == 0}
 	for range w.IntN(3) {
 		p.Counts = append(p.Counts, command.AttemptCount{Key: w.hash(6), Limit: w.IntN(6)})
@@ -130,7 +130,7 @@ func (w *world) countAttempt() *command.CountAttempt {
 	return p
 }
 
-func (w *world) endSessions(org directory.OrganizationID, user directory.ResourceID) *command.EndSessions {
+func (w *generator) endSessions(org directory.OrganizationID, user directory.ResourceID) *command.EndSessions {
 	p := &command.EndSessions{Cause: "test"}
 	session, ok := w.view.Session(w.anySession(org))
 	if !ok {
@@ -158,7 +158,7 @@ func (w *world) endSessions(org directory.OrganizationID, user directory.Resourc
 	return p
 }
 
-func (w *world) touchSessions(org directory.OrganizationID) *command.TouchSessions {
+func (w *generator) touchSessions(org directory.OrganizationID) *command.TouchSessions {
 	p := new(command.TouchSessions)
 	for range w.IntN(4) {
 		p.Uses = append(p.Uses, command.SessionUse{Hash: w.anySession(org), At: w.now + directory.Time(w.IntN(4_000_000)) - 3_000_000})
@@ -166,8 +166,8 @@ func (w *world) touchSessions(org directory.OrganizationID) *command.TouchSessio
 	return p
 }
 
-// details are those of a new session.
-func (w *world) details() command.SessionDetails {
+// sessionDetails are those of a new session.
+func (w *generator) sessionDetails() command.SessionDetails {
 	details := command.SessionDetails{Methods: []string{"pwd", w.name("amr", 3)}, Agent: "Firefox", Address: w.name("192.0.2.", 9)}
 	if w.IntN(2) == 0 {
 		details.Idle = directory.Time(w.IntN(20_000_000))
@@ -175,11 +175,11 @@ func (w *world) details() command.SessionDetails {
 	return details
 }
 
-func (w *world) openLocal(org directory.OrganizationID) *command.OpenLocalSession {
+func (w *generator) openLocal(org directory.OrganizationID) *command.OpenLocalSession {
 	p := &command.OpenLocalSession{
 		ID: w.sessionID(), Hash: w.hash(120), Email: w.address(org), User: w.resource(),
 		Challenge: w.hash(250), ChallengeExpiry: w.now + directory.Time(w.IntN(20_000_000)) - 1_000_000,
-		Lifetime: int64(w.IntN(60_000_000)), SessionDetails: w.details(),
+		Lifetime: int64(w.IntN(60_000_000)), SessionDetails: w.sessionDetails(),
 	}
 	o, ok := w.view.Organization(org)
 	if !ok {
@@ -203,7 +203,7 @@ func (w *world) openLocal(org directory.OrganizationID) *command.OpenLocalSessio
 	return p
 }
 
-func (w *world) deletePasskey(org directory.OrganizationID) *command.DeletePasskey {
+func (w *generator) deletePasskey(org directory.OrganizationID) *command.DeletePasskey {
 	p := &command.DeletePasskey{Email: w.address(org), ID: w.name("key", 20)}
 	if o, ok := w.view.Organization(org); ok && w.IntN(4) > 0 {
 		if credentials, ok := o.Credentials(p.Email); ok && len(credentials.Passkeys) > 0 {
@@ -213,7 +213,7 @@ func (w *world) deletePasskey(org directory.OrganizationID) *command.DeletePassk
 	return p
 }
 
-func (w *world) deleteLink(org directory.OrganizationID, user directory.ResourceID) *command.DeleteLink {
+func (w *generator) deleteLink(org directory.OrganizationID, user directory.ResourceID) *command.DeleteLink {
 	p := &command.DeleteLink{Connection: "org0-connection0", Issuer: "https://idp0", Subject: w.subject(user)}
 	if o, ok := w.view.Organization(org); ok {
 		for link := range o.LinksOf(user) {
@@ -224,7 +224,7 @@ func (w *world) deleteLink(org directory.OrganizationID, user directory.Resource
 }
 
 // ackMessages acknowledges messages that wait, and one that does not.
-func (w *world) ackMessages() *command.AckMessages {
+func (w *generator) ackMessages() *command.AckMessages {
 	p := new(command.AckMessages)
 	for message := range w.view.Messages() {
 		if w.IntN(3) == 0 {

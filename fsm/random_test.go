@@ -13,37 +13,37 @@ import (
 	"domicile/internal/seal"
 )
 
-var home = state.Identity{Region: "eu", Cluster: "cluster-1"}
+var testIdentity = state.Identity{Region: "eu", Cluster: "cluster-1"}
 
-const dawn = directory.Time(1_700_000_000_000_000)
+const testEpoch = directory.Time(1_700_000_000_000_000)
 
 // newFSM makes an FSM that fails the test when it halts.
 func newFSM(t testing.TB) *FSM {
-	return New(home, func(err error) { t.Errorf("halted: %v", err) })
+	return New(testIdentity, func(err error) { t.Errorf("halted: %v", err) })
 }
 
-// world makes random commands over a small set of names, so that they often meet: conflicts, no-ops, stale versions,
+// generator makes random commands over a small set of names, so that they often meet: conflicts, no-ops, stale versions,
 // retries and expired deadlines are all frequent. The same seed makes the same commands.
-type world struct {
+type generator struct {
 	*rand.Rand
 	view *state.View // what is there, to aim at
 	now  directory.Time
 	past []command.Command
 
-	level    uint64                // that the ledger is to have
-	connects bool                  // half of it is about connection requests and what else connecting makes
-	without  map[command.Kind]bool // kinds that are left out
+	level            uint64                // that the ledger is to have
+	favorConnections bool                  // half of it is about connection requests and what else connecting makes
+	without          map[command.Kind]bool // kinds that are left out
 }
 
-func newWorld(seed uint64) *world {
-	return &world{Rand: rand.New(rand.NewPCG(seed, 1)), now: dawn}
+func newGenerator(seed uint64) *generator {
+	return &generator{Rand: rand.New(rand.NewPCG(seed, 1)), now: testEpoch}
 }
 
 // entry makes the bytes of an entry of one to eight commands and returns them decoded, too.
-func (w *world) entry(view *state.View) ([]byte, []command.Command) {
+func (w *generator) entry(view *state.View) ([]byte, []command.Command) {
 	w.view = view
 	w.now += directory.Time(w.IntN(4_000_000))
-	entry := command.Entry{Region: home.Region, Cluster: home.Cluster, At: w.now}
+	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: w.now}
 	if w.IntN(10) == 0 {
 		entry.At -= 5_000_000 // a new leader whose clock is behind
 	}
@@ -55,7 +55,7 @@ func (w *world) entry(view *state.View) ([]byte, []command.Command) {
 	return entry.Encode(), commands
 }
 
-func (w *world) command() command.Command {
+func (w *generator) command() command.Command {
 	if len(w.past) > 0 && w.IntN(12) == 0 {
 		return w.past[max(0, len(w.past)-1-w.IntN(40))]
 	}
@@ -81,11 +81,11 @@ func (w *world) command() command.Command {
 	return c
 }
 
-func (w *world) name(prefix string, n int) string { return fmt.Sprintf("%s%d", prefix, w.IntN(n)) }
-func (w *world) hash(n int) directory.Hash        { return directory.Hash{0: byte(w.IntN(n)), 31: 1} }
+func (w *generator) name(prefix string, n int) string { return fmt.Sprintf("%s%d", prefix, w.IntN(n)) }
+func (w *generator) hash(n int) directory.Hash        { return directory.Hash{0: byte(w.IntN(n)), 31: 1} }
 
 // subject returns one of a user's two names at the provider, sometimes somebody else's.
-func (w *world) subject(user directory.ResourceID) string {
+func (w *generator) subject(user directory.ResourceID) string {
 	if w.IntN(10) == 0 {
 		user = w.resource()
 	}
@@ -93,7 +93,7 @@ func (w *world) subject(user directory.ResourceID) string {
 }
 
 // resource returns the id of a user, sometimes of a group.
-func (w *world) resource() directory.ResourceID {
+func (w *generator) resource() directory.ResourceID {
 	if w.IntN(6) == 0 {
 		return w.group()
 	}
@@ -101,7 +101,7 @@ func (w *world) resource() directory.ResourceID {
 }
 
 // group returns the id of a group, sometimes of a user.
-func (w *world) group() directory.ResourceID {
+func (w *generator) group() directory.ResourceID {
 	if w.IntN(20) == 0 {
 		return directory.ResourceID(w.name("user", 12))
 	}
@@ -109,14 +109,14 @@ func (w *world) group() directory.ResourceID {
 }
 
 // resources returns a few ids, mostly of users and groups that are there.
-func (w *world) resources(org directory.OrganizationID) []directory.ResourceID {
+func (w *generator) resources(org directory.OrganizationID) []directory.ResourceID {
 	o, ok := w.view.Organization(org)
-	anybody := !ok || w.IntN(4) == 0
+	allowUnknown := !ok || w.IntN(4) == 0
 	var ids []directory.ResourceID
 	for range w.IntN(4) {
 		id := w.resource()
 		for range 9 {
-			if anybody || o.Taken(id) {
+			if allowUnknown || o.IDInUse(id) {
 				break
 			}
 			id = w.resource()
@@ -126,20 +126,20 @@ func (w *world) resources(org directory.OrganizationID) []directory.ResourceID {
 	return ids
 }
 
-// expect returns the version wanted: mostly any or the present one, sometimes a wrong one.
-func (w *world) expect(present uint64) uint64 {
+// expectedVersion returns the version wanted: mostly any or the present one, sometimes a wrong one.
+func (w *generator) expectedVersion(current uint64) uint64 {
 	switch w.IntN(6) {
 	case 0:
 		return 3
 	case 1, 2:
-		return present
+		return current
 	default:
 		return 0
 	}
 }
 
 // versions returns the present versions of a user, a group, a connection and the organization itself; 0 for what is not there.
-func (w *world) versions(org directory.OrganizationID, id directory.ResourceID, connection directory.ConnectionID) (u, g, c, o uint64) {
+func (w *generator) versions(org directory.OrganizationID, id directory.ResourceID, connection directory.ConnectionID) (u, g, c, o uint64) {
 	d, ok := w.view.Organization(org)
 	if !ok {
 		return
@@ -156,8 +156,8 @@ func (w *world) versions(org directory.OrganizationID, id directory.ResourceID, 
 	return u, g, c, d.Record().Version
 }
 
-// aim mostly replaces the ids by those of a user and a group that are there.
-func (w *world) aim(org directory.OrganizationID, user, group directory.ResourceID) (u, g directory.ResourceID) {
+// preferExisting mostly replaces the ids by those of a user and a group that are there.
+func (w *generator) preferExisting(org directory.OrganizationID, user, group directory.ResourceID) (u, g directory.ResourceID) {
 	o, ok := w.view.Organization(org)
 	if !ok || w.IntN(3) == 0 {
 		return user, group
@@ -174,7 +174,7 @@ func (w *world) aim(org directory.OrganizationID, user, group directory.Resource
 }
 
 // session returns the hash of a session of the user where there is one.
-func (w *world) session(org directory.OrganizationID, user directory.ResourceID) directory.Hash {
+func (w *generator) session(org directory.OrganizationID, user directory.ResourceID) directory.Hash {
 	if o, ok := w.view.Organization(org); ok {
 		if u, ok := o.User(user); ok {
 			for s := range o.SessionsOf(u.Number) {
@@ -186,11 +186,11 @@ func (w *world) session(org directory.OrganizationID, user directory.ResourceID)
 }
 
 // sessionID gives a new session's id, which no other ever had, as in life.
-func (w *world) sessionID() directory.SessionID {
+func (w *generator) sessionID() directory.SessionID {
 	return directory.SessionID(fmt.Sprint("session", len(w.past)))
 }
 
-func (w *world) payload(org directory.OrganizationID) command.Payload {
+func (w *generator) payload(org directory.OrganizationID) command.Payload {
 	if _, ok := w.view.Organization(org); !ok && w.IntN(2) == 0 {
 		return &command.CreateOrganization{OrganizationFields: w.organizationFields()}
 	}
@@ -201,28 +201,28 @@ func (w *world) payload(org directory.OrganizationID) command.Payload {
 		return w.putReferences(org)
 	}
 	if w.view.Level() >= command.FourthLevel && w.IntN(4) == 0 {
-		return w.granting(org)
+		return w.accessCommand(org)
 	}
 	connection := directory.ConnectionID(w.name(string(org)+"-connection", 2))
 	if w.IntN(12) == 0 {
 		connection = "org0-connection0"
 	}
-	if w.connects && w.IntN(2) == 0 {
-		return w.connecting(org)
+	if w.favorConnections && w.IntN(2) == 0 {
+		return w.connectionCommand(org)
 	}
 	if w.IntN(6) == 0 {
-		return w.provisioning(org)
+		return w.provisioningCommand(org)
 	}
 	if w.IntN(6) == 0 {
-		return w.lifecycle(org)
+		return w.lifecycleCommand(org)
 	}
 	if w.IntN(4) == 0 {
-		return w.signing(org)
+		return w.sessionCommand(org)
 	}
 	if w.IntN(5) == 0 {
-		return w.connecting(org)
+		return w.connectionCommand(org)
 	}
-	user, group := w.aim(org, w.resource(), w.group())
+	user, group := w.preferExisting(org, w.resource(), w.group())
 	_, groupVersion, _, _ := w.versions(org, group, connection)
 	userVersion, _, connectionVersion, orgVersion := w.versions(org, user, connection)
 	switch n := w.IntN(100); {
@@ -231,7 +231,7 @@ func (w *world) payload(org directory.OrganizationID) command.Payload {
 	case n < 5:
 		return &command.CreateOrganization{OrganizationFields: w.organizationFields()}
 	case n < 7:
-		return &command.UpdateOrganization{ExpectVersion: w.expect(orgVersion), OrganizationFields: w.organizationFields()}
+		return &command.UpdateOrganization{ExpectVersion: w.expectedVersion(orgVersion), OrganizationFields: w.organizationFields()}
 	case n < 8 && w.IntN(8) == 0:
 		return &command.DeleteOrganization{}
 	case n < 12:
@@ -239,29 +239,29 @@ func (w *world) payload(org directory.OrganizationID) command.Payload {
 	case n < 15:
 		return &command.RevokeToken{ID: w.token()}
 	case n < 19:
-		return w.putConnection(org, connection, w.expect(connectionVersion))
+		return w.putConnection(org, connection, w.expectedVersion(connectionVersion))
 	case n < 20:
 		return &command.DeleteConnection{ID: connection}
 	case n < 36:
 		return &command.CreateUser{ID: w.resource(), Source: directory.Source(1 + w.IntN(26)/8), UserFields: w.userFields()}
 	case n < 47:
-		return &command.ReplaceUser{ID: user, ExpectVersion: w.expect(userVersion), UserFields: w.userFields()}
+		return &command.ReplaceUser{ID: user, ExpectVersion: w.expectedVersion(userVersion), UserFields: w.userFields()}
 	case n < 51:
-		return &command.DeleteUser{ID: user, ExpectVersion: w.expect(userVersion), Erase: w.IntN(2) == 0}
+		return &command.DeleteUser{ID: user, ExpectVersion: w.expectedVersion(userVersion), Erase: w.IntN(2) == 0}
 	case n < 58:
 		return &command.CreateGroup{
-			ID: w.group(), Source: directory.SourceSCIM, GroupFields: w.groupFields(), Members: w.resources(org), Staged: w.staged(org),
+			ID: w.group(), Source: directory.SourceSCIM, GroupFields: w.groupFields(), Members: w.resources(org), Staged: w.stagedChangeID(org),
 		}
 	case n < 73:
 		return w.updateGroup(org, group, groupVersion)
 	case n < 76:
-		return &command.DeleteGroup{ID: group, ExpectVersion: w.expect(groupVersion)}
+		return &command.DeleteGroup{ID: group, ExpectVersion: w.expectedVersion(groupVersion)}
 	case n < 95:
 		return &command.OpenSession{
 			ID: w.sessionID(), Hash: w.hash(120), User: user, Connection: connection,
 			ConnectionVersion: connectionVersion, Transaction: w.hash(250), Lifetime: int64(w.IntN(60_000_000)),
 			TransactionExpiry: w.now + directory.Time(w.IntN(20_000_000)) - 1_000_000,
-			Issuer:            "https://idp0", Subject: w.subject(user), SessionDetails: w.details(), ProviderSID: w.name("sid", 9),
+			Issuer:            "https://idp0", Subject: w.subject(user), SessionDetails: w.sessionDetails(), ProviderSID: w.name("sid", 9),
 			Algorithm: w.algorithm(),
 		}
 	default:
@@ -270,24 +270,24 @@ func (w *world) payload(org directory.OrganizationID) command.Payload {
 }
 
 // putConnection mostly leaves a connection with its provider, so that sessions survive what may not end them.
-func (w *world) putConnection(org directory.OrganizationID, id directory.ConnectionID, expect uint64) *command.PutConnection {
+func (w *generator) putConnection(org directory.OrganizationID, id directory.ConnectionID, expect uint64) *command.PutConnection {
 	p := &command.PutConnection{
 		ID: id, ExpectVersion: expect, Issuer: w.name("https://idp", 2), ClientID: w.name("client", 4),
-		ClientSecret: seal.Sealed(w.name("sealed", 9)), ConnectionSettings: w.choices(), Enabled: w.IntN(5) > 0,
+		ClientSecret: seal.Sealed(w.name("sealed", 9)), ConnectionSettings: w.connectionSettings(), Enabled: w.IntN(5) > 0,
 		SecretExpires: w.secretExpires(), PreviousSecret: w.secret(), Domains: w.domains(),
 	}
 	if o, ok := w.view.Organization(org); ok && w.IntN(3) > 0 {
-		if held, ok := o.Connection(id); ok {
-			p.Issuer, p.ClientID = held.Issuer, held.ClientID
+		if stored, ok := o.Connection(id); ok {
+			p.Issuer, p.ClientID = stored.Issuer, stored.ClientID
 		}
 	}
 	return p
 }
 
-func (w *world) updateGroup(org directory.OrganizationID, id directory.ResourceID, version uint64) *command.UpdateGroup {
+func (w *generator) updateGroup(org directory.OrganizationID, id directory.ResourceID, version uint64) *command.UpdateGroup {
 	update := &command.UpdateGroup{
-		ID: id, ExpectVersion: w.expect(version), Mode: command.MembersMode(w.IntN(3)),
-		Add: w.resources(org), Remove: w.resources(org), Staged: w.staged(org),
+		ID: id, ExpectVersion: w.expectedVersion(version), Mode: command.MembersMode(w.IntN(3)),
+		Add: w.resources(org), Remove: w.resources(org), Staged: w.stagedChangeID(org),
 	}
 	if w.IntN(40) == 0 {
 		update.Mode = 3
@@ -299,7 +299,7 @@ func (w *world) updateGroup(org directory.OrganizationID, id directory.ResourceI
 	return update
 }
 
-func (w *world) organizationFields() command.OrganizationFields {
+func (w *generator) organizationFields() command.OrganizationFields {
 	f := command.OrganizationFields{Slug: w.name("slug", 4), Name: w.name("Name ", 2), Profile: directory.ProfileStrict}
 	f.SCIM, f.DeletePolicy = directory.ProvisioningState(w.IntN(25)/6), directory.DeletePolicy(w.IntN(20)/9)
 	f.SCIMPaused, f.SingleToken, f.Plan, f.Principal = w.IntN(5) == 0, w.IntN(4) == 0, w.name("plan", 3), w.name("idp", 2)
@@ -320,14 +320,14 @@ func (w *world) organizationFields() command.OrganizationFields {
 	return f
 }
 
-func (w *world) userFields() command.UserFields {
+func (w *generator) userFields() command.UserFields {
 	name := w.name("User", 14)
 	if w.IntN(4) == 0 {
 		name = w.name("mail", 6) + "@d0.example" // as of those who sign in here
 	}
 	f := command.UserFields{
 		Active: w.IntN(4) > 0, UserName: name, UserNameKey: directory.Fold(name), DisplayName: w.name("Display ", 2),
-		Attributes: w.name(`{"n":`, 3) + w.values() + "}",
+		Attributes: w.name(`{"n":`, 3) + w.extensionAttributes() + "}",
 	}
 	if w.IntN(2) == 0 {
 		f.ExternalID = w.name("ext", 5)
@@ -338,17 +338,17 @@ func (w *world) userFields() command.UserFields {
 	return f
 }
 
-func (w *world) groupFields() command.GroupFields {
+func (w *generator) groupFields() command.GroupFields {
 	name := w.name("Group", 8)
-	f := command.GroupFields{DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: w.name(`{"n":`, 2) + w.values() + "}"}
+	f := command.GroupFields{DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: w.name(`{"n":`, 2) + w.extensionAttributes() + "}"}
 	if w.IntN(2) == 0 {
 		f.ExternalID = w.name("ext", 3)
 	}
 	return f
 }
 
-// logs numbers encoded entries as raft would.
-func logs(first uint64, entries ...[]byte) []*raft.Log {
+// toRaftLogs numbers encoded entries as raft would.
+func toRaftLogs(first uint64, entries ...[]byte) []*raft.Log {
 	var list []*raft.Log
 	for i, data := range entries {
 		list = append(list, &raft.Log{Index: first + uint64(i), Type: raft.LogCommand, Data: data})
@@ -359,7 +359,7 @@ func logs(first uint64, entries ...[]byte) []*raft.Log {
 // apply applies one entry and returns its results.
 func apply(t testing.TB, f *FSM, index uint64, data []byte) []command.Result {
 	t.Helper()
-	applied := f.Apply(logs(index, data)[0]).(Applied)
+	applied := f.Apply(toRaftLogs(index, data)[0]).(Applied)
 	if applied.Err != nil {
 		t.Fatalf("entry %d: %v", index, applied.Err)
 	}

@@ -10,64 +10,64 @@ import (
 	"domicile/fsm/state"
 )
 
-func putReferences(tx *applying, o *state.Organization, p *command.PutReferences) (command.Result, *directory.Error) {
-	if refusal := referencesFit(o, p); refusal != nil {
+func putReferences(tx *txn, o *state.Organization, p *command.PutReferences) (command.Result, *directory.Error) {
+	if refusal := validateReferences(o, p); refusal != nil {
 		return command.Result{}, refusal
 	}
 	changed := slices.DeleteFunc(slices.Clone(p.References), func(r directory.Reference) bool { return o.ReferenceID(r.Kind, r.ID) == r.Value })
 	if len(changed) == 0 {
 		return command.Result{}, nil
 	}
-	if one := changed[0]; len(changed) == 1 {
+	if first := changed[0]; len(changed) == 1 {
 		event := "user.reference_id_changed"
-		if one.Kind == directory.OfTeam {
+		if first.Kind == directory.ReferenceTeam {
 			event = "team.reference_id_changed"
 		}
-		tx.tell(event, one.ID, "", directory.AuditChange{Field: "reference_id", Old: o.ReferenceID(one.Kind, one.ID), New: one.Value})
+		tx.audit(event, first.ID, "", directory.AuditChange{Field: "reference_id", Old: o.ReferenceID(first.Kind, first.ID), New: first.Value})
 	} else {
-		tx.tell("organization.reference_ids_changed", o.Record().Slug, strconv.Itoa(len(changed)))
+		tx.audit("organization.reference_ids_changed", o.Record().Slug, strconv.Itoa(len(changed)))
 	}
 	for _, r := range changed {
 		o.PutReference(directory.Reference{Kind: r.Kind, ID: strings.Clone(r.ID), Value: strings.Clone(r.Value)})
 	}
 	o.TrimReferences()
-	return tx.changed(tx.now), nil
+	return tx.changedResult(tx.now), nil
 }
 
-// referencesFit refuses what would leave two with one reference id. What is deleted gives way, and two may swap theirs.
-func referencesFit(o *state.Organization, p *command.PutReferences) *directory.Error {
+// validateReferences refuses what would leave two with one reference id. What is deleted gives way, and two may swap theirs.
+func validateReferences(o *state.Organization, p *command.PutReferences) *directory.Error {
 	if len(p.References) > directory.MaxReferencesBatch {
 		return directory.Errorf(directory.KindTooLarge, "", "at most %d reference ids at a time", directory.MaxReferencesBatch)
 	}
-	named := make(map[directory.Reference]bool, 2*len(p.References)) // by id, and by value
+	seen := make(map[directory.Reference]bool, 2*len(p.References)) // by id, and by value
 	for _, r := range p.References {
 		id, value := directory.Reference{Kind: r.Kind, ID: r.ID}, directory.Reference{Kind: r.Kind, Value: r.Value}
-		switch present := o.ReferenceID(r.Kind, r.ID); {
-		case !o.Has(r.Kind, r.ID):
+		switch current := o.ReferenceID(r.Kind, r.ID); {
+		case !o.HasUserOrTeam(r.Kind, r.ID):
 			return directory.Errorf(directory.KindNotFound, "", "there is no %s %q", r.Kind, r.ID)
-		case named[id]:
+		case seen[id]:
 			return directory.Errorf(directory.KindInvalid, "id", "%s %s is listed twice", r.Kind, r.ID)
-		case named[value] && r.Value != "":
+		case seen[value] && r.Value != "":
 			return directory.Errorf(directory.KindInvalid, "reference_id", "reference id %q is listed twice", r.Value)
-		case p.OnlyFirst && present != "" && present != r.Value:
+		case p.OnlyFirst && current != "" && current != r.Value:
 			return directory.Errorf(directory.KindConflict, "reference_id", "%s %s has another reference id already", r.Kind, r.ID)
 		}
 		if refusal := asRefusal(directory.ValidateReferenceID(r.Value)); refusal != nil {
 			return refusal
 		}
-		named[id], named[value] = true, true
+		seen[id], seen[value] = true, true
 	}
 	for _, r := range p.References {
-		if holder, held := o.ByReferenceID(r.Kind, r.Value); held && o.Has(r.Kind, holder) && !named[directory.Reference{Kind: r.Kind, ID: holder}] {
+		if holder, ok := o.ByReferenceID(r.Kind, r.Value); ok && o.HasUserOrTeam(r.Kind, holder) && !seen[directory.Reference{Kind: r.Kind, ID: holder}] {
 			return directory.Errorf(directory.KindConflict, "reference_id", "%s %s has the reference id %q already", r.Kind, holder, r.Value)
 		}
 	}
 	return nil
 }
 
-// inherit passes somebody's reference id on to the user who takes their place.
-func inherit(o *state.Organization, old, next *directory.User) {
-	if value := o.ReferenceID(directory.OfUser, string(old.ID)); value != "" && o.ReferenceID(directory.OfUser, string(next.ID)) == "" {
-		o.PutReference(directory.Reference{Kind: directory.OfUser, ID: strings.Clone(string(next.ID)), Value: value})
+// inheritReferenceID passes somebody's reference id on to the user who takes their place.
+func inheritReferenceID(o *state.Organization, old, next *directory.User) {
+	if value := o.ReferenceID(directory.ReferenceUser, string(old.ID)); value != "" && o.ReferenceID(directory.ReferenceUser, string(next.ID)) == "" {
+		o.PutReference(directory.Reference{Kind: directory.ReferenceUser, ID: strings.Clone(string(next.ID)), Value: value})
 	}
 }

@@ -8,57 +8,57 @@ import (
 	"domicile/fsm/directory"
 )
 
-func noteNodes(tx *applying, p *command.NoteNodes) (command.Result, *directory.Error) {
+func noteNodes(tx *txn, p *command.NoteNodes) (command.Result, *directory.Error) {
 	if len(p.Names) > command.MaxNodes {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "names", "at most %d nodes at once", command.MaxNodes)
 	}
 	var result command.Result
 	for _, name := range p.Names {
-		if _, known := tx.state.KnownNode(name); known || !validNode(name) {
+		if _, known := tx.state.KnownNode(name); known || !isValidNodeName(name) {
 			continue
 		}
 		tx.state.PutKnownNode(&directory.KnownNode{Name: strings.Clone(name), Joined: tx.now})
-		result = tx.changed(tx.now)
+		result = tx.changedResult(tx.now)
 	}
-	tx.tellByHand("member.joined", strings.Join(p.Names, ", "), "")
+	tx.auditManual("member.joined", strings.Join(p.Names, ", "), "")
 	return result, nil
 }
 
-func removeNode(tx *applying, p *command.RemoveNode) (command.Result, *directory.Error) {
-	if !validNode(p.Name) {
+func removeNode(tx *txn, p *command.RemoveNode) (command.Result, *directory.Error) {
+	if !isValidNodeName(p.Name) {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "name", "a node's name has 1 to %d characters", directory.MaxNodeName)
 	}
 	next := directory.KnownNode{Name: strings.Clone(p.Name), Joined: tx.now}
-	if present, known := tx.state.KnownNode(p.Name); known {
-		if present.Removed != 0 {
-			return command.Result{Created: present.Joined}, nil
+	if current, known := tx.state.KnownNode(p.Name); known {
+		if current.Removed != 0 {
+			return command.Result{Created: current.Joined}, nil
 		}
-		next.Joined = present.Joined
+		next.Joined = current.Joined
 	}
 	next.Removed, next.Actor = tx.now, strings.Clone(tx.actor)
 	tx.state.PutKnownNode(&next)
-	tx.tellByHand("member.removed", p.Name, "")
-	return tx.changed(next.Joined), nil
+	tx.auditManual("member.removed", p.Name, "")
+	return tx.changedResult(next.Joined), nil
 }
 
 // allowNode forgets the node, so that its return is noted as that of a new one.
-func allowNode(tx *applying, p *command.AllowNode) (command.Result, *directory.Error) {
-	if !tx.state.Removed(p.Name) {
+func allowNode(tx *txn, p *command.AllowNode) (command.Result, *directory.Error) {
+	if !tx.state.IsNodeRemoved(p.Name) {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "no node %q was removed", p.Name)
 	}
 	tx.state.DeleteKnownNode(p.Name)
-	tx.tellByHand("member.allowed", p.Name, "")
-	return tx.changed(0), nil
+	tx.auditManual("member.allowed", p.Name, "")
+	return tx.changedResult(0), nil
 }
 
-func keepNode(tx *applying, p *command.KeepNode) (command.Result, *directory.Error) {
-	tx.tellByHand("member.kept", p.Name, "")
-	return tx.changed(0), nil
+func keepNode(tx *txn, p *command.KeepNode) (command.Result, *directory.Error) {
+	tx.auditManual("member.kept", p.Name, "")
+	return tx.changedResult(0), nil
 }
 
-func validNode(name string) bool { return name != "" && len(name) <= directory.MaxNodeName }
+func isValidNodeName(name string) bool { return name != "" && len(name) <= directory.MaxNodeName }
 
-func endQuiet(tx *applying, p *command.EndQuiet) (command.Result, *directory.Error) {
+func endQuiet(tx *txn, p *command.EndQuiet) (command.Result, *directory.Error) {
 	if tx.state.QuietSince() == 0 {
 		return command.Result{}, nil
 	}
@@ -66,22 +66,22 @@ func endQuiet(tx *applying, p *command.EndQuiet) (command.Result, *directory.Err
 	if p.Drop {
 		tx.state.DropMessages()
 	}
-	tx.tellByHand("region.restored", "", "")
-	return tx.changed(0), nil
+	tx.auditManual("region.restored", "", "")
+	return tx.changedResult(0), nil
 }
 
-func noteBackup(tx *applying, p *command.NoteBackup) (command.Result, *directory.Error) {
+func noteBackup(tx *txn, p *command.NoteBackup) (command.Result, *directory.Error) {
 	at := min(p.Began, tx.now) // a node's clock may be ahead
 	if at <= tx.state.Backup().At {
 		return command.Result{}, nil
 	}
 	tx.state.PutBackup(&directory.Backup{At: at, Actor: strings.Clone(tx.actor), Seq: p.Seq, Size: p.Size})
-	tx.tellByHand("backup.taken", fmt.Sprint(p.Seq), "")
-	return tx.changed(0), nil
+	tx.auditManual("backup.taken", fmt.Sprint(p.Seq), "")
+	return tx.changedResult(0), nil
 }
 
-func reseal(tx *applying, p *command.Reseal) (command.Result, *directory.Error) {
+func reseal(tx *txn, p *command.Reseal) (command.Result, *directory.Error) {
 	tx.state.Reseal(tx.organizationID, p.Secrets)
-	tx.tell("secrets.resealed", "", "")
-	return tx.changed(0), nil
+	tx.audit("secrets.resealed", "", "")
+	return tx.changedResult(0), nil
 }

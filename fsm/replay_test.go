@@ -22,7 +22,7 @@ var update = flag.Bool("update", false, "write the golden replay anew")
 type replay struct {
 	name     string
 	released bool // it never changes
-	story    []string
+	scenario []string
 }
 
 // replays together apply every kind.
@@ -134,8 +134,8 @@ func TestReplay_golden(t *testing.T) {
 }
 
 func (r replay) check(t *testing.T, applied map[command.Kind]int) {
-	entries, want := lines(t, r.log()), lines(t, r.digests())
-	if len(entries) != len(want) || len(entries) < len(r.story) {
+	entries, want := readGoldenLines(t, r.log()), readGoldenLines(t, r.digests())
+	if len(entries) != len(want) || len(entries) < len(r.scenario) {
 		t.Fatalf("%d entries and %d digests", len(entries), len(want))
 	}
 	f := newFSM(t)
@@ -163,7 +163,7 @@ func (r replay) check(t *testing.T, applied map[command.Kind]int) {
 // write records a new log: first the story, one entry for each command, then a random history.
 func (r replay) write(t *testing.T) {
 	t.Helper()
-	f, w := newFSM(t), newWorld(2024)
+	f, w := newFSM(t), newGenerator(2024)
 	var log, digests strings.Builder
 	add := func(data []byte) {
 		apply(t, f, uint64(log.Len()+1), data)
@@ -171,7 +171,7 @@ func (r replay) write(t *testing.T) {
 		fmt.Fprintf(&digests, "%x\n", f.View().Digest())
 	}
 	for i, data := range r.commands(t) {
-		entry := command.Entry{Region: home.Region, Cluster: home.Cluster, At: dawn + directory.Time(i), Commands: [][]byte{data}}
+		entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: testEpoch + directory.Time(i), Commands: [][]byte{data}}
 		add(entry.Encode())
 	}
 	w.now += 1_000_000
@@ -190,8 +190,8 @@ func (r replay) write(t *testing.T) {
 func (r replay) commands(t *testing.T) [][]byte {
 	t.Helper()
 	var commands [][]byte
-	for _, name := range r.story {
-		text := strings.Join(lines(t, filepath.Join("command", "testdata", name+".hex")), "")
+	for _, name := range r.scenario {
+		text := strings.Join(readGoldenLines(t, filepath.Join("command", "testdata", name+".hex")), "")
 		data, err := hex.DecodeString(text)
 		if err != nil {
 			t.Fatal(err)
@@ -202,13 +202,13 @@ func (r replay) commands(t *testing.T) [][]byte {
 }
 
 // The golden commands are accepted as stories, so that the replays are worth something.
-func TestStories_areAccepted(t *testing.T) {
+func TestReplay_scenariosAreAccepted(t *testing.T) {
 	for _, r := range replays {
 		f := newFSM(t)
 		for i, data := range r.commands(t) {
-			entry := command.Entry{Region: home.Region, Cluster: home.Cluster, At: dawn, Commands: [][]byte{data}}
+			entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: testEpoch, Commands: [][]byte{data}}
 			if got := apply(t, f, uint64(i+1), entry.Encode())[0]; got.Error != nil || got.Seq != uint64(i+1) {
-				t.Errorf("%s: command %d, %s: %+v", r.name, i+1, r.story[i], got)
+				t.Errorf("%s: command %d, %s: %+v", r.name, i+1, r.scenario[i], got)
 			}
 		}
 		if err := f.View().Check(); err != nil {
@@ -217,7 +217,7 @@ func TestStories_areAccepted(t *testing.T) {
 	}
 }
 
-func lines(t *testing.T, path string) []string {
+func readGoldenLines(t *testing.T, path string) []string {
 	t.Helper()
 	data, err := os.ReadFile(path)
 	if err != nil {

@@ -10,27 +10,27 @@ import (
 )
 
 var roleRule = putRule{
-	most: directory.MaxRoles, missing: "there is no role %q", exists: "role %q exists",
+	limit: directory.MaxRoles, missing: "there is no role %q", exists: "role %q exists",
 	tooMany: "a region has at most %d roles; delete one first",
 }
 
-func putRole(tx *applying, p *command.PutRole) (command.Result, *directory.Error) {
+func putRole(tx *txn, p *command.PutRole) (command.Result, *directory.Error) {
 	next := &directory.Role{ID: p.ID, RoleFields: p.RoleFields, Created: tx.now, Modified: tx.now, Version: tx.seq}
 	if refusal := asRefusal(next.Validate()); refusal != nil {
 		return command.Result{}, refusal
 	}
-	old, had := tx.state.Role(p.ID)
-	was := cmp.Or(old, next)
-	if refusal := roleRule.check(string(p.ID), p.ExpectVersion, had, was.Version, state.Roles.Count(tx.state)); refusal != nil {
+	old, exists := tx.state.Role(p.ID)
+	base := cmp.Or(old, next)
+	if refusal := roleRule.check(string(p.ID), p.ExpectVersion, exists, base.Version, state.Roles.Count(tx.state)); refusal != nil {
 		return command.Result{}, refusal
 	}
-	next.Created = was.Created
+	next.Created = base.Created
 	state.Roles.Put(tx.state, next)
-	tx.tellByHand("role.changed", string(p.ID), p.Name, between(tx, old, next, roleValues)...)
-	return tx.changed(next.Created), nil
+	tx.auditManual("role.changed", string(p.ID), p.Name, auditDiff(tx, old, next, roleValues)...)
+	return tx.changedResult(next.Created), nil
 }
 
-func deleteRole(tx *applying, p *command.DeleteRole) (command.Result, *directory.Error) {
+func deleteRole(tx *txn, p *command.DeleteRole) (command.Result, *directory.Error) {
 	role, ok := tx.state.Role(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no role %q", p.ID)
@@ -41,8 +41,8 @@ func deleteRole(tx *applying, p *command.DeleteRole) (command.Result, *directory
 		}
 	}
 	state.Roles.Delete(tx.state, role)
-	tx.tellByHand("role.deleted", string(p.ID), "", between(tx, role, nil, roleValues)...)
-	return tx.changed(role.Created), nil
+	tx.auditManual("role.deleted", string(p.ID), "", auditDiff(tx, role, nil, roleValues)...)
+	return tx.changedResult(role.Created), nil
 }
 
 // usedRoles lists the roles that somebody has, or would get by a group in either mode.
@@ -59,8 +59,8 @@ func usedRoles(o *state.Organization) (roles []directory.RoleID) {
 	return roles
 }
 
-// roleKnown refuses a role that does not exist.
-func (tx *applying) roleKnown(field string, id directory.RoleID) *directory.Error {
+// checkRoleExists refuses a role that does not exist.
+func (tx *txn) checkRoleExists(field string, id directory.RoleID) *directory.Error {
 	if !tx.state.HasRole(id) {
 		return directory.Errorf(directory.KindInvalid, field, "there is no role %q", id)
 	}

@@ -8,21 +8,21 @@ import (
 )
 
 // Whatever takes away a user's right to be signed in ends the sessions in the same entry.
-func TestSessions_endWithTheirReason(t *testing.T) {
+func TestSessions_endWhenAccessIsRevoked(t *testing.T) {
 	for name, end := range map[string]command.Payload{
-		"deactivated":         &command.ReplaceUser{ID: userID(0), UserFields: fields(0, false)},
+		"deactivated":         &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)},
 		"deleted":             &command.DeleteUser{ID: userID(0)},
 		"connection deleted":  &command.DeleteConnection{ID: "connection"},
 		"organization closed": &command.DeleteOrganization{},
-		"signed out":          &command.CloseSession{Hash: number(0)},
+		"signed out":          &command.CloseSession{Hash: testHash(0)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLedger(t).acme(1)
-			open, closing := l.command("acme", l.signIn(0, 0)), l.command("acme", end)
+			l := newLedger(t).withAcme(1)
+			open, closing := l.command("acme", l.signInCommand(0, 0)), l.command("acme", end)
 			if results := l.send(open, closing); results[0].Error != nil || results[1].Error != nil {
 				t.Fatalf("results %+v", results)
 			}
-			if _, ok := l.fsm.View().Session(number(0)); ok || l.fsm.View().Sessions() != 0 {
+			if _, ok := l.fsm.View().Session(testHash(0)); ok || l.fsm.View().SessionCount() != 0 {
 				t.Error("the session is still there")
 			}
 			if err := l.fsm.View().Check(); err != nil {
@@ -32,34 +32,34 @@ func TestSessions_endWithTheirReason(t *testing.T) {
 	}
 }
 
-func TestSessions_othersStay(t *testing.T) {
-	l := newLedger(t).acme(2)
-	l.do("acme", l.signIn(0, 0))
-	l.do("acme", l.signIn(1, 1))
-	l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: fields(0, false)})
-	if _, ok := l.fsm.View().Session(number(1)); !ok {
+func TestSessions_unrelatedSessionsRemain(t *testing.T) {
+	l := newLedger(t).withAcme(2)
+	l.do("acme", l.signInCommand(0, 0))
+	l.do("acme", l.signInCommand(1, 1))
+	l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)})
+	if _, ok := l.fsm.View().Session(testHash(1)); !ok {
 		t.Error("deactivating one user ended another's session")
 	}
-	l.refuse("acme", l.signIn(0, 2), directory.KindForbidden)
+	l.mustReject("acme", l.signInCommand(0, 2), directory.KindForbidden)
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
-	if r := l.do("other", &command.CloseSession{Hash: number(1)}); r.Changed {
+	if r := l.do("other", &command.CloseSession{Hash: testHash(1)}); r.Changed {
 		t.Error("one organization closed another's session")
 	}
 }
 
 func TestSessions_bounded(t *testing.T) {
-	l := newLedger(t).acme(2)
-	l.do("acme", l.signIn(1, 1000))
+	l := newLedger(t).withAcme(2)
+	l.do("acme", l.signInCommand(1, 1000))
 	for n := range directory.MaxSessionsPerUser + 3 {
 		l.now++
-		l.do("acme", l.signIn(0, n))
+		l.do("acme", l.signInCommand(0, n))
 	}
 	view := l.fsm.View()
-	if got := view.Sessions(); got != directory.MaxSessionsPerUser+1 {
+	if got := view.SessionCount(); got != directory.MaxSessionsPerUser+1 {
 		t.Errorf("%d sessions, want the most that one user may have and one of another", got)
 	}
 	for n := range 3 {
-		if _, ok := view.Session(number(n)); ok {
+		if _, ok := view.Session(testHash(n)); ok {
 			t.Errorf("session %d is older than the bound and still there", n)
 		}
 	}
@@ -67,20 +67,20 @@ func TestSessions_bounded(t *testing.T) {
 
 // A session is gone from the ledger after its end, a bounded number of them per entry.
 func TestSessions_sweep(t *testing.T) {
-	l := newLedger(t).acme(10)
+	l := newLedger(t).withAcme(10)
 	for n := range 400 {
-		l.do("acme", l.signIn(n%10, n))
+		l.do("acme", l.signInCommand(n%10, n))
 	}
 	l.now += 3600_000_000
 	l.do("acme", &command.CloseSession{})
-	if got := l.fsm.View().Sessions(); got != 400-256 {
+	if got := l.fsm.View().SessionCount(); got != 400-256 {
 		t.Errorf("%d sessions after one entry, want %d", got, 400-256)
 	}
 	l.do("acme", &command.CloseSession{})
-	if got := l.fsm.View().Sessions(); got != 0 {
+	if got := l.fsm.View().SessionCount(); got != 0 {
 		t.Errorf("%d sessions after two entries", got)
 	}
-	if l.fsm.View().TransactionUsed(number(0)) {
+	if l.fsm.View().TransactionUsed(testHash(0)) {
 		t.Error("a transaction is remembered after its end")
 	}
 	if err := l.fsm.View().Check(); err != nil {
@@ -88,17 +88,17 @@ func TestSessions_sweep(t *testing.T) {
 	}
 }
 
-func TestOpenSession_refuses(t *testing.T) {
-	l := newLedger(t).acme(2)
-	l.do("acme", &command.CreateUser{ID: "root", Source: directory.SourceRoot, UserFields: fields(9, true)})
-	l.do("acme", l.signIn(0, 0))
+func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
+	l := newLedger(t).withAcme(2)
+	l.do("acme", &command.CreateUser{ID: "root", Source: directory.SourceRoot, UserFields: testUserFields(9, true)})
+	l.do("acme", l.signInCommand(0, 0))
 	for name, c := range map[string]struct {
 		change func(*command.OpenSession)
 		want   directory.Kind
 	}{
-		"used transaction":        {func(p *command.OpenSession) { p.Transaction = number(0) }, directory.KindReplayed},
+		"used transaction":        {func(p *command.OpenSession) { p.Transaction = testHash(0) }, directory.KindReplayed},
 		"late transaction":        {func(p *command.OpenSession) { p.TransactionExpiry = l.now - 1 }, directory.KindUnauthenticated},
-		"session hash of another": {func(p *command.OpenSession) { p.Hash = number(0) }, directory.KindConflict},
+		"session hash of another": {func(p *command.OpenSession) { p.Hash = testHash(0) }, directory.KindConflict},
 		"other connection":        {func(p *command.OpenSession) { p.Connection = "elsewhere" }, directory.KindForbidden},
 		"changed connection":      {func(p *command.OpenSession) { p.ConnectionVersion-- }, directory.KindForbidden},
 		"unknown user":            {func(p *command.OpenSession) { p.User = "nobody" }, directory.KindForbidden},
@@ -106,39 +106,39 @@ func TestOpenSession_refuses(t *testing.T) {
 		"identity of another":     {func(p *command.OpenSession) { p.Subject = string(userID(0)) }, directory.KindConflict},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := l.signIn(1, 1)
+			p := l.signInCommand(1, 1)
 			c.change(p)
-			l.refuse("acme", p, c.want)
+			l.mustReject("acme", p, c.want)
 		})
 	}
-	l.do("acme", l.signIn(1, 1))
+	l.do("acme", l.signInCommand(1, 1))
 }
 
 // What was refused did not use up the sign-in transaction, so the person may try again.
 func TestOpenSession_refusalConsumesNothing(t *testing.T) {
-	l := newLedger(t).acme(1)
-	p := l.signIn(0, 0)
+	l := newLedger(t).withAcme(1)
+	p := l.signInCommand(0, 0)
 	p.User = "nobody"
-	l.refuse("acme", p, directory.KindForbidden)
-	l.do("acme", l.signIn(0, 0))
-	p = l.signIn(0, 1)
-	p.Transaction = number(0)
-	l.refuse("acme", p, directory.KindReplayed)
+	l.mustReject("acme", p, directory.KindForbidden)
+	l.do("acme", l.signInCommand(0, 0))
+	p = l.signInCommand(0, 1)
+	p.Transaction = testHash(0)
+	l.mustReject("acme", p, directory.KindReplayed)
 }
 
 func TestPutConnection_rules(t *testing.T) {
-	l := newLedger(t).acme(0)
+	l := newLedger(t).withAcme(0)
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	first := command.PutConnection{ID: "new", Issuer: "https://a.example", ClientID: "client", Enabled: true}
 	expecting := first
 	expecting.ExpectVersion = 1
-	l.refuse("acme", &expecting, directory.KindNotFound)
+	l.mustReject("acme", &expecting, directory.KindNotFound)
 	version := l.do("acme", &first).Version
-	l.refuse("other", &first, directory.KindConflict)
+	l.mustReject("other", &first, directory.KindConflict)
 	expecting.ExpectVersion = version + 1
-	l.refuse("acme", &expecting, directory.KindStale)
+	l.mustReject("acme", &expecting, directory.KindStale)
 	second := command.PutConnection{ID: "second", Issuer: "https://a.example", ClientID: "client"}
-	l.refuse("other", &second, directory.KindConflict)
+	l.mustReject("other", &second, directory.KindConflict)
 	expecting.ExpectVersion, expecting.ClientID = version, "renamed"
 	l.do("acme", &expecting)
 	l.do("other", &second)
@@ -148,31 +148,31 @@ func TestPutConnection_rules(t *testing.T) {
 }
 
 func TestUsers_rules(t *testing.T) {
-	l := newLedger(t).acme(2)
+	l := newLedger(t).withAcme(2)
 	l.do("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"}})
 	o := l.organization("acme")
 	user, _ := o.User(userID(0))
 
-	same := l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: fields(0, true)})
+	same := l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, true)})
 	if same.Changed || same.Version != user.Version || same.Modified != user.Modified || same.Seq == user.Version {
 		t.Errorf("a replace that changes nothing answers %+v for version %d", same, user.Version)
 	}
-	l.refuse("acme", createUserCommand(0), directory.KindConflict)
-	l.refuse("acme", &command.CreateUser{ID: "group", Source: directory.SourceSCIM, UserFields: fields(7, true)}, directory.KindConflict)
-	l.refuse("acme", &command.CreateUser{ID: "new", Source: directory.SourceSCIM, UserFields: fields(1, true)}, directory.KindConflict)
-	l.refuse("acme", &command.ReplaceUser{ID: userID(0), UserFields: fields(1, true)}, directory.KindConflict)
-	l.refuse("acme", &command.ReplaceUser{ID: userID(0), ExpectVersion: 1, UserFields: fields(0, true)}, directory.KindStale)
-	l.refuse("acme", &command.ReplaceUser{ID: "nobody", UserFields: fields(8, true)}, directory.KindNotFound)
-	l.refuse("acme", &command.DeleteUser{ID: userID(0), ExpectVersion: 1}, directory.KindStale)
-	l.refuse("acme", &command.DeleteUser{ID: "group"}, directory.KindNotFound)
-	l.refuse("nowhere", createUserCommand(5), directory.KindNotFound)
+	l.mustReject("acme", createUserCommand(0), directory.KindConflict)
+	l.mustReject("acme", &command.CreateUser{ID: "group", Source: directory.SourceSCIM, UserFields: testUserFields(7, true)}, directory.KindConflict)
+	l.mustReject("acme", &command.CreateUser{ID: "new", Source: directory.SourceSCIM, UserFields: testUserFields(1, true)}, directory.KindConflict)
+	l.mustReject("acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(1, true)}, directory.KindConflict)
+	l.mustReject("acme", &command.ReplaceUser{ID: userID(0), ExpectVersion: 1, UserFields: testUserFields(0, true)}, directory.KindStale)
+	l.mustReject("acme", &command.ReplaceUser{ID: "nobody", UserFields: testUserFields(8, true)}, directory.KindNotFound)
+	l.mustReject("acme", &command.DeleteUser{ID: userID(0), ExpectVersion: 1}, directory.KindStale)
+	l.mustReject("acme", &command.DeleteUser{ID: "group"}, directory.KindNotFound)
+	l.mustReject("nowhere", createUserCommand(5), directory.KindNotFound)
 
-	twice := fields(0, true)
+	twice := testUserFields(0, true)
 	twice.Emails = []string{"shared@acme.example", "shared@acme.example"}
 	l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: twice})
 	twice.Emails = twice.Emails[:1]
 	l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: twice})
-	other := fields(1, true)
+	other := testUserFields(1, true)
 	other.Emails = append(other.Emails, "shared@acme.example")
 	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: other})
 	var found []directory.ResourceID
@@ -185,16 +185,16 @@ func TestUsers_rules(t *testing.T) {
 }
 
 func TestGroups_rules(t *testing.T) {
-	l := newLedger(t).acme(3)
+	l := newLedger(t).withAcme(3)
 	group := func(id directory.ResourceID, members ...directory.ResourceID) *command.CreateGroup {
 		return &command.CreateGroup{
 			Source: directory.SourceSCIM,
 			ID:     id, GroupFields: command.GroupFields{DisplayName: string(id), DisplayNameKey: string(id)}, Members: members,
 		}
 	}
-	l.refuse("acme", group("a", "nobody"), directory.KindInvalid)
-	l.refuse("acme", group("a", "a"), directory.KindInvalid)
-	l.refuse("acme", group(userID(0)), directory.KindConflict)
+	l.mustReject("acme", group("a", "nobody"), directory.KindInvalid)
+	l.mustReject("acme", group("a", "a"), directory.KindInvalid)
+	l.mustReject("acme", group(userID(0)), directory.KindConflict)
 	inner := l.do("acme", group("inner", userID(0), userID(1), userID(0)))
 	outer := l.do("acme", group("outer", "inner", userID(2)))
 
@@ -215,11 +215,11 @@ func TestGroups_rules(t *testing.T) {
 			t.Errorf("%s: %+v, want a no-op at version %d", name, r, inner.Version)
 		}
 	}
-	l.refuse("acme", delta(ids("inner"), nil), directory.KindInvalid)
-	l.refuse("acme", delta(ids("nobody"), nil), directory.KindInvalid)
-	l.refuse("acme", &command.UpdateGroup{ID: "inner", Mode: 9}, directory.KindInvalid)
-	l.refuse("acme", &command.UpdateGroup{ID: "inner", ExpectVersion: 1}, directory.KindStale)
-	l.refuse("acme", &command.UpdateGroup{ID: "inner", Fields: &command.GroupFields{DisplayNameKey: "outer"}}, directory.KindConflict)
+	l.mustReject("acme", delta(ids("inner"), nil), directory.KindInvalid)
+	l.mustReject("acme", delta(ids("nobody"), nil), directory.KindInvalid)
+	l.mustReject("acme", &command.UpdateGroup{ID: "inner", Mode: 9}, directory.KindInvalid)
+	l.mustReject("acme", &command.UpdateGroup{ID: "inner", ExpectVersion: 1}, directory.KindStale)
+	l.mustReject("acme", &command.UpdateGroup{ID: "inner", Fields: &command.GroupFields{DisplayNameKey: "outer"}}, directory.KindConflict)
 	l.do("acme", delta(ids("outer"), nil)) // a cycle is the customer's affair
 
 	deleted := l.do("acme", &command.DeleteGroup{ID: "inner"})
@@ -231,9 +231,9 @@ func TestGroups_rules(t *testing.T) {
 	if o.MembersUpTo(after.Number, 10) != 1 || o.MembersUpTo(after.Number, 0) != 0 {
 		t.Errorf("outer has %d members, want 1", o.MembersUpTo(after.Number, 10))
 	}
-	gone := l.do("acme", &command.DeleteUser{ID: userID(2)})
-	if after, _ := l.organization("acme").Group("outer"); after.Version != gone.Seq {
-		t.Errorf("the group that lost a user is at version %d, want %d", after.Version, gone.Seq)
+	userDeleted := l.do("acme", &command.DeleteUser{ID: userID(2)})
+	if after, _ := l.organization("acme").Group("outer"); after.Version != userDeleted.Seq {
+		t.Errorf("the group that lost a user is at version %d, want %d", after.Version, userDeleted.Seq)
 	}
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)
@@ -241,15 +241,15 @@ func TestGroups_rules(t *testing.T) {
 }
 
 func TestOrganizations_rules(t *testing.T) {
-	l := newLedger(t).acme(1)
+	l := newLedger(t).withAcme(1)
 	fields := func(slug string, domains ...string) command.OrganizationFields {
 		return command.OrganizationFields{Slug: slug, Name: "Name", Domains: domains, Profile: directory.ProfileInterop}
 	}
-	l.refuse("acme", &command.CreateOrganization{OrganizationFields: fields("new")}, directory.KindConflict)
-	l.refuse("new", &command.CreateOrganization{OrganizationFields: fields("acme")}, directory.KindConflict)
-	l.refuse("new", &command.CreateOrganization{OrganizationFields: fields("new", "acme.example")}, directory.KindConflict)
-	l.refuse("new", &command.UpdateOrganization{OrganizationFields: fields("new")}, directory.KindNotFound)
-	l.refuse("acme", &command.UpdateOrganization{ExpectVersion: 99, OrganizationFields: fields("acme")}, directory.KindStale)
+	l.mustReject("acme", &command.CreateOrganization{OrganizationFields: fields("new")}, directory.KindConflict)
+	l.mustReject("new", &command.CreateOrganization{OrganizationFields: fields("acme")}, directory.KindConflict)
+	l.mustReject("new", &command.CreateOrganization{OrganizationFields: fields("new", "acme.example")}, directory.KindConflict)
+	l.mustReject("new", &command.UpdateOrganization{OrganizationFields: fields("new")}, directory.KindNotFound)
+	l.mustReject("acme", &command.UpdateOrganization{ExpectVersion: 99, OrganizationFields: fields("acme")}, directory.KindStale)
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")})
 	if r := l.do("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")}); r.Changed {
 		t.Error("an update that changes nothing changed something")
@@ -262,13 +262,13 @@ func TestOrganizations_rules(t *testing.T) {
 	if o, ok := view.OrganizationByDomain("acme.example"); !ok || o.Record().ID != "new" {
 		t.Error("the freed domain does not lead to its new organization")
 	}
-	l.do("acme", bearer("token", 1))
+	l.do("acme", bearerTokenCommand("token", 1))
 	l.do("acme", &command.DeleteOrganization{})
-	if _, ok := l.fsm.View().TokenByHash(number(1)); ok {
+	if _, ok := l.fsm.View().TokenByHash(testHash(1)); ok {
 		t.Error("a token survived its organization")
 	}
 	if _, ok := l.fsm.View().ConnectionByClient("https://idp.example", "client"); ok {
 		t.Error("a client id survived its organization")
 	}
-	l.refuse("acme", &command.DeleteOrganization{}, directory.KindNotFound)
+	l.mustReject("acme", &command.DeleteOrganization{}, directory.KindNotFound)
 }

@@ -8,40 +8,40 @@ import (
 	"domicile/fsm/state"
 )
 
-func putSchema(tx *applying, o *state.Organization, p *command.PutSchema) (command.Result, *directory.Error) {
-	if refusal := schemaFits(p); refusal != nil {
+func putSchema(tx *txn, o *state.Organization, p *command.PutSchema) (command.Result, *directory.Error) {
+	if refusal := validateSchema(p); refusal != nil {
 		return command.Result{}, refusal
 	}
-	old, had := o.Schema(p.URN)
-	if !had {
-		if refusal := roomForSchema(o, p); refusal != nil {
+	old, exists := o.Schema(p.URN)
+	if !exists {
+		if refusal := checkCanCreateSchema(o, p); refusal != nil {
 			return command.Result{}, refusal
 		}
 		old = &directory.Schema{Resource: p.Resource, Created: tx.now}
 	}
-	if refusal := tx.overtaken(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := tx.checkUpsertVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if old.Resource != p.Resource {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "resource", "the schema is of resource %s, and stays so", old.Resource)
 	}
-	if had && old.Document == p.Document {
+	if exists && old.Document == p.Document {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
 	if tx.state.Level() >= command.TenthLevel {
-		if refusal := directory.SchemaGrows(old.Document, p.Document); refusal != nil {
+		if refusal := directory.ValidateSchemaChange(old.Document, p.Document); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
 	o.PutSchema(&directory.Schema{
 		URN: p.URN, Resource: p.Resource, Document: p.Document, Created: old.Created, Modified: tx.now, Version: tx.seq,
 	})
-	tx.tell("schema.changed", p.URN, "")
-	return tx.changed(old.Created), nil
+	tx.audit("schema.changed", p.URN, "")
+	return tx.changedResult(old.Created), nil
 }
 
-// schemaFits keeps the bounds, and the form of URN that deleteSchema searches for.
-func schemaFits(p *command.PutSchema) *directory.Error {
+// validateSchema keeps the bounds, and the form of URN that deleteSchema searches for.
+func validateSchema(p *command.PutSchema) *directory.Error {
 	switch {
 	case !directory.IsURN(p.URN):
 		return directory.Errorf(directory.KindInvalid, "id", "%q is not a URN", p.URN)
@@ -53,8 +53,8 @@ func schemaFits(p *command.PutSchema) *directory.Error {
 	return nil
 }
 
-// roomForSchema checks what a new schema needs.
-func roomForSchema(o *state.Organization, p *command.PutSchema) *directory.Error {
+// checkCanCreateSchema checks what a new schema needs.
+func checkCanCreateSchema(o *state.Organization, p *command.PutSchema) *directory.Error {
 	if p.ExpectVersion != 0 {
 		return directory.Errorf(directory.KindNotFound, "", "there is no schema %q", p.URN)
 	}
@@ -70,34 +70,34 @@ func roomForSchema(o *state.Organization, p *command.PutSchema) *directory.Error
 	return nil
 }
 
-func deleteSchema(tx *applying, o *state.Organization, p *command.DeleteSchema) (command.Result, *directory.Error) {
+func deleteSchema(tx *txn, o *state.Organization, p *command.DeleteSchema) (command.Result, *directory.Error) {
 	schema, ok := o.Schema(p.URN)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no schema %q", p.URN)
 	}
-	if holder, held := holderOf(o, schema); held {
+	if id, inUse := findResourceUsingSchema(o, schema); inUse {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"the schema is in use: the %s %s holds values of it", strings.ToLower(schema.Resource), holder)
+			"the schema is in use: the %s %s holds values of it", strings.ToLower(schema.Resource), id)
 	}
 	o.DeleteSchema(schema, tx.seq)
-	tx.tell("schema.deleted", p.URN, "")
-	return tx.changed(schema.Created), nil
+	tx.audit("schema.deleted", p.URN, "")
+	return tx.changedResult(schema.Created), nil
 }
 
-// holderOf finds a user or group that holds values of a schema. Quotes inside of a text are escaped and the URN is not, so
+// findResourceUsingSchema finds a user or group that holds values of a schema. Quotes inside of a text are escaped and the URN is not, so
 // what is found is a member of the document.
-func holderOf(o *state.Organization, schema *directory.Schema) (directory.ResourceID, bool) {
-	member := `"` + schema.URN + `":{`
+func findResourceUsingSchema(o *state.Organization, schema *directory.Schema) (directory.ResourceID, bool) {
+	key := `"` + schema.URN + `":{`
 	if schema.Resource == "Group" {
 		for group := range o.AllGroups() {
-			if strings.Contains(group.Attributes, member) {
+			if strings.Contains(group.Attributes, key) {
 				return group.ID, true
 			}
 		}
 		return "", false
 	}
 	for user := range o.AllUsers() {
-		if strings.Contains(user.Attributes.Text(), member) {
+		if strings.Contains(user.Attributes.Text(), key) {
 			return user.ID, true
 		}
 	}

@@ -16,15 +16,15 @@ func putEmployee(document string) *command.PutSchema {
 }
 
 func TestSchemas_rules(t *testing.T) {
-	l := newLedger(t).acme(0)
+	l := newLedger(t).withAcme(0)
 	if v := l.organization("acme").SchemasVersion(); v != 0 {
 		t.Errorf("schemas of a new organization are of version %d", v)
 	}
 	expecting := putEmployee("{}")
 	expecting.ExpectVersion = 3
-	l.refuse("acme", expecting, directory.KindNotFound)
+	l.mustReject("acme", expecting, directory.KindNotFound)
 	first := l.do("acme", putEmployee("{}"))
-	l.refuse("acme", expecting, directory.KindStale)
+	l.mustReject("acme", expecting, directory.KindStale)
 	for name, c := range map[string]struct {
 		p    command.PutSchema
 		want directory.Kind
@@ -43,7 +43,7 @@ func TestSchemas_rules(t *testing.T) {
 			if c.want == directory.KindNotFound {
 				org = "nowhere"
 			}
-			l.refuse(org, &c.p, c.want)
+			l.mustReject(org, &c.p, c.want)
 		})
 	}
 	l.TB = t
@@ -60,34 +60,34 @@ func TestSchemas_rules(t *testing.T) {
 	for n := range directory.MaxSchemas - 1 {
 		l.do("acme", &command.PutSchema{URN: fmt.Sprint("urn:acme:s", n), Resource: "Group"})
 	}
-	l.refuse("acme", &command.PutSchema{URN: "urn:acme:more", Resource: "Group"}, directory.KindTooLarge)
-	gone := l.do("acme", &command.DeleteSchema{URN: employee})
-	if o = l.organization("acme"); o.SchemasVersion() != gone.Seq || o.SchemaCount() != directory.MaxSchemas-1 {
+	l.mustReject("acme", &command.PutSchema{URN: "urn:acme:more", Resource: "Group"}, directory.KindTooLarge)
+	deleted := l.do("acme", &command.DeleteSchema{URN: employee})
+	if o = l.organization("acme"); o.SchemasVersion() != deleted.Seq || o.SchemaCount() != directory.MaxSchemas-1 {
 		t.Errorf("%d schemas of version %d", o.SchemaCount(), o.SchemasVersion())
 	}
-	l.refuse("acme", &command.DeleteSchema{URN: employee}, directory.KindNotFound)
-	l.fsm = reborn(t, l.fsm)
-	if o = l.organization("acme"); o.SchemasVersion() != gone.Seq {
+	l.mustReject("acme", &command.DeleteSchema{URN: employee}, directory.KindNotFound)
+	l.fsm = cloneViaSnapshot(t, l.fsm)
+	if o = l.organization("acme"); o.SchemasVersion() != deleted.Seq {
 		t.Errorf("after a restore the schemas are of version %d", o.SchemasVersion())
 	}
 }
 
 // A schema stays while it has values; the same text in a value, or at a resource of the other type, is none.
 func TestDeleteSchema_inUse(t *testing.T) {
-	l := newLedger(t).acme(2)
+	l := newLedger(t).withAcme(2)
 	l.do("acme", putEmployee("{}"))
 	l.do("acme", &command.PutSchema{URN: "urn:acme:scim:Team", Resource: "Group"})
-	values := fields(0, true)
+	values := testUserFields(0, true)
 	values.Attributes = `{"userName":"a","` + employee + `":{"badge":7}}`
 	l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: values})
-	quoted := fields(1, true)
+	quoted := testUserFields(1, true)
 	quoted.Attributes = `{"userName":"b","title":"\"` + employee + `\":{"}`
 	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: quoted})
 	group := command.GroupFields{DisplayNameKey: "g", Attributes: `{"displayName":"g","urn:acme:scim:Team":{"a":1},"` + employee + `":{}}`}
 	l.do("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: group})
 
-	l.refuse("acme", &command.DeleteSchema{URN: employee}, directory.KindConflict)
-	l.refuse("acme", &command.DeleteSchema{URN: "urn:acme:scim:Team"}, directory.KindConflict)
+	l.mustReject("acme", &command.DeleteSchema{URN: employee}, directory.KindConflict)
+	l.mustReject("acme", &command.DeleteSchema{URN: "urn:acme:scim:Team"}, directory.KindConflict)
 	values.Attributes = "{}"
 	l.do("acme", &command.ReplaceUser{ID: userID(0), UserFields: values})
 	l.do("acme", &command.DeleteSchema{URN: employee})
@@ -118,13 +118,13 @@ func TestPutSchema_onlyGrows(t *testing.T) {
 		"cut":                 {document(badge, desk)[:60], false},
 	} {
 		for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
-			l := newLedger(t).acme(0)
+			l := newLedger(t).withAcme(0)
 			l.do("", &command.RaiseLevel{Level: level})
 			next := putEmployee(c.next)
 			next.ExpectVersion = l.do("acme", putEmployee(document(badge, desk))).Version
-			refusal := l.send(l.command("acme", next))[0].Error
-			if want := c.grows || level < command.TenthLevel; (refusal == nil) != want {
-				t.Errorf("%s at level %d: %v", name, level, refusal)
+			err := l.send(l.command("acme", next))[0].Error
+			if want := c.grows || level < command.TenthLevel; (err == nil) != want {
+				t.Errorf("%s at level %d: %v", name, level, err)
 			}
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func createSCIMClient(tx *applying, o *state.Organization, p *command.CreateSCIMClient) (command.Result, *directory.Error) {
+func createSCIMClient(tx *txn, o *state.Organization, p *command.CreateSCIMClient) (command.Result, *directory.Error) {
 	if _, taken := tx.state.SCIMClient(p.ID); taken {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "client %s exists", p.ID)
 	}
@@ -22,16 +22,16 @@ func createSCIMClient(tx *applying, o *state.Organization, p *command.CreateSCIM
 		ID: p.ID, Organization: tx.organizationID, Name: p.Name, SecretHash: p.SecretHash, RedirectURIs: p.RedirectURIs,
 		Created: tx.now, Version: tx.seq,
 	})
-	tx.tell("client.created", string(p.ID), "")
-	return tx.changed(tx.now), nil
+	tx.audit("client.created", string(p.ID), "")
+	return tx.changedResult(tx.now), nil
 }
 
-func deleteSCIMClient(tx *applying, o *state.Organization, p *command.DeleteSCIMClient) (command.Result, *directory.Error) {
+func deleteSCIMClient(tx *txn, o *state.Organization, p *command.DeleteSCIMClient) (command.Result, *directory.Error) {
 	client, ok := o.SCIMClient(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no OAuth client %q", p.ID)
 	}
 	tx.state.DeleteSCIMClient(o, client)
-	tx.tell("client.deleted", string(p.ID), "")
-	return tx.changed(client.Created), nil
+	tx.audit("client.deleted", string(p.ID), "")
+	return tx.changedResult(client.Created), nil
 }

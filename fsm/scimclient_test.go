@@ -9,7 +9,7 @@ import (
 )
 
 func TestSCIMClients_rules(t *testing.T) {
-	l := withSCIMClient(t)
+	l := newSCIMClientLedger(t)
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	for name, c := range map[string]struct {
 		org  directory.OrganizationID
@@ -25,38 +25,38 @@ func TestSCIMClients_rules(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
-			l.refuse(c.org, c.p, c.want)
+			l.mustReject(c.org, c.p, c.want)
 		})
 	}
 	l.TB = t
 	client, ok := l.fsm.View().SCIMClient("client")
-	if !ok || client.Organization != "acme" || client.Name != "Okta" || client.SecretHash != number(9) || client.Version == 0 {
+	if !ok || client.Organization != "acme" || client.Name != "Okta" || client.SecretHash != testHash(9) || client.Version == 0 {
 		t.Errorf("client %+v", client)
 	}
 	l.do("acme", &command.CreateSCIMClient{ID: "stays"})
 	for n := range directory.MaxSCIMClients - 2 {
 		l.do("acme", &command.CreateSCIMClient{ID: directory.SCIMClientID(fmt.Sprint("client-", n))})
 	}
-	l.refuse("acme", &command.CreateSCIMClient{ID: "one-more"}, directory.KindTooLarge)
+	l.mustReject("acme", &command.CreateSCIMClient{ID: "one-more"}, directory.KindTooLarge)
 	l.check()
 }
 
-func TestDeleteSCIMClient_takesItsTokens(t *testing.T) {
-	l := withSCIMClient(t)
+func TestDeleteSCIMClient_revokesItsTokens(t *testing.T) {
+	l := newSCIMClientLedger(t)
 	l.do("acme", &command.CreateSCIMClient{ID: "stays"})
-	l.do("acme", grant(1))
-	l.do("acme", grant(2))
-	l.do("acme", bearer("bearer", 100))
-	others := grant(3)
+	l.do("acme", tokenPairCommand(1))
+	l.do("acme", tokenPairCommand(2))
+	l.do("acme", bearerTokenCommand("bearer", 100))
+	others := tokenPairCommand(3)
 	others.Tokens[0].Client, others.Tokens[1].Client = "stays", "stays"
 	l.do("acme", others)
 	l.do("acme", &command.DeleteSCIMClient{ID: "client"})
-	l.refuse("acme", grant(4), directory.KindNotFound)
+	l.mustReject("acme", tokenPairCommand(4), directory.KindNotFound)
 	left := 0
 	for range l.organization("acme").Tokens() {
 		left++
 	}
-	if _, ok := l.fsm.View().TokenByHash(number(2)); ok || left != 3 {
+	if _, ok := l.fsm.View().TokenByHash(testHash(2)); ok || left != 3 {
 		t.Errorf("%d tokens are left, want those of the other client and the bearer token", left)
 	}
 	if _, ok := l.fsm.View().SCIMClient("client"); ok {

@@ -10,9 +10,9 @@ import (
 
 // A search finds what a scan finds, from any place on, after every kind of change to a user.
 func TestUsersMentioning(t *testing.T) {
-	l := newLedger(t).acme(40)
+	l := newLedger(t).withAcme(40)
 	rename := func(i int, display string, emails ...string) {
-		p := fields(i, true)
+		p := testUserFields(i, true)
 		p.DisplayName, p.Emails = display, emails
 		l.do("acme", &command.ReplaceUser{ID: userID(i), UserFields: p})
 	}
@@ -28,20 +28,20 @@ func TestUsersMentioning(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := l.organization("acme")
-	for _, typed := range []string{"", "user.", "USER.1", "lovelace", "ada@", "JÖRG", "strasse", "SECOND", "third", "grace h", "nobody", "user.4@", "user.5@", "\n"} {
-		part := directory.Fold(typed)
+	for _, query := range []string{"", "user.", "USER.1", "lovelace", "ada@", "JÖRG", "strasse", "SECOND", "third", "grace h", "nobody", "user.4@", "user.5@", "\n"} {
+		part := directory.Fold(query)
 		for _, after := range []directory.Number{0, 1, 15, 16, 17, 31, 40, 1 << 31} {
 			var want, got []directory.ResourceID
 			for u := range o.AllUsers() {
-				if u.Number > after && u.Mentions(part) {
+				if u.Number > after && u.MatchesSearch(part) {
 					want = append(want, u.ID)
 				}
 			}
-			for u := range o.UsersMentioning(part, after) {
+			for u := range o.SearchUsers(part, after) {
 				got = append(got, u.ID)
 			}
-			if !slices.Equal(got, want) && typed != "\n" {
-				t.Errorf("%q after %d finds %v, want %v", typed, after, got, want)
+			if !slices.Equal(got, want) && query != "\n" {
+				t.Errorf("%q after %d finds %v, want %v", query, after, got, want)
 			}
 		}
 	}
@@ -49,13 +49,13 @@ func TestUsersMentioning(t *testing.T) {
 
 // BenchmarkUsersMentioning searches an organization of 200,000 people.
 func BenchmarkUsersMentioning(b *testing.B) {
-	l := newBench(b, 200_000)
+	l := newBenchLedger(b, 200_000)
 	o := l.organization("organization-00000000-0000-0000-0000")
 	for name, part := range map[string]string{"nobody": "lovelace", "last": "lastname.199999@", "one letter": "z", "everybody": "first"} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				found := 0
-				for range o.UsersMentioning(part, 0) {
+				for range o.SearchUsers(part, 0) {
 					if found++; found == 50 {
 						break
 					}

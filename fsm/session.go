@@ -8,11 +8,11 @@ import (
 	"domicile/fsm/state"
 )
 
-func openSession(tx *applying, o *state.Organization, p *command.OpenSession) (command.Result, *directory.Error) {
-	if refusal := tx.unused(p.Transaction, p.TransactionExpiry, "sign-in"); refusal != nil {
+func openSession(tx *txn, o *state.Organization, p *command.OpenSession) (command.Result, *directory.Error) {
+	if refusal := tx.checkSingleUse(p.Transaction, p.TransactionExpiry, "sign-in"); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := tx.sessionFree(p.Hash); refusal != nil {
+	if refusal := tx.checkSessionHashUnused(p.Hash); refusal != nil {
 		return command.Result{}, refusal
 	}
 	connection, ok := o.Connection(p.Connection)
@@ -20,52 +20,52 @@ func openSession(tx *applying, o *state.Organization, p *command.OpenSession) (c
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "connection", "the connection changed during the sign-in")
 	}
 	user, ok := o.User(p.User)
-	if !ok || !user.Active || user.Source == directory.SourceRoot || o.Lapsed(user, tx.now) {
+	if !ok || !user.Active || user.Source == directory.SourceRoot || o.InvitationExpired(user, tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "user", "the user may not sign in")
 	}
-	if o.ShutsOut(user, tx.now) {
-		return command.Result{}, suspended()
+	if o.IsLockedOut(user, tx.now) {
+		return command.Result{}, suspendedError()
 	}
-	linked, refusal := tie(tx, o, &directory.Link{Connection: p.Connection, Issuer: p.Issuer, Subject: p.Subject, User: p.User})
+	linked, refusal := linkIdentity(tx, o, &directory.Link{Connection: p.Connection, Issuer: p.Issuer, Subject: p.Subject, User: p.User})
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
 	tx.state.UseTransaction(p.Transaction, p.TransactionExpiry)
-	pin(tx, o, connection, p.Algorithm)
+	pinSignInAlgorithm(tx, o, connection, p.Algorithm)
 	session := directory.Session{ID: p.ID, Hash: p.Hash, Connection: p.Connection, Expires: tx.now + directory.Time(p.Lifetime)}
 	if tx.state.Level() >= command.SecondLevel {
-		detail(&session, &p.SessionDetails)
+		setSessionDetails(&session, &p.SessionDetails)
 		session.Subject, session.ProviderSID, session.Context, session.Authed = p.Subject, p.ProviderSID, p.Context, p.Authed
 	}
-	tx.signedIn(o, tx.open(o, user, session), "", p.Measures, linked)
-	return tx.changed(tx.now), nil
+	tx.logSignIn(o, tx.createSession(o, user, session), "", p.Measures, linked)
+	return tx.changedResult(tx.now), nil
 }
 
-// suspended refuses somebody who may sign in again when the organization comes back. Services know it by its field.
-func suspended() *directory.Error {
+// suspendedError refuses somebody who may sign in again when the organization comes back. Services know it by its field.
+func suspendedError() *directory.Error {
 	return directory.Errorf(directory.KindForbidden, "suspended", "the organization is suspended")
 }
 
-// unused refuses what may be used once, but was used already or came too late.
-func (tx *applying) unused(hash directory.Hash, expires directory.Time, what string) *directory.Error {
+// checkSingleUse refuses what may be used once, but was used already or came too late.
+func (tx *txn) checkSingleUse(hash directory.Hash, expires directory.Time, noun string) *directory.Error {
 	if tx.state.TransactionUsed(hash) {
-		return directory.Errorf(directory.KindReplayed, "", "this %s was already used", what)
+		return directory.Errorf(directory.KindReplayed, "", "this %s was already used", noun)
 	}
 	if expires < tx.now {
-		return directory.Errorf(directory.KindUnauthenticated, "", "the %s took too long; start again", what)
+		return directory.Errorf(directory.KindUnauthenticated, "", "the %s took too long; start again", noun)
 	}
 	return nil
 }
 
-func (tx *applying) sessionFree(hash directory.Hash) *directory.Error {
+func (tx *txn) checkSessionHashUnused(hash directory.Hash) *directory.Error {
 	if _, taken := tx.state.Session(hash); taken {
 		return directory.Errorf(directory.KindConflict, "session", "the session exists")
 	}
 	return nil
 }
 
-// tie ties the identity to the user where it is not tied yet, and reports whether it was not.
-func tie(tx *applying, o *state.Organization, p *directory.Link) (bool, *directory.Error) {
+// linkIdentity ties the identity to the user where it is not tied yet, and reports whether it was not.
+func linkIdentity(tx *txn, o *state.Organization, p *directory.Link) (bool, *directory.Error) {
 	link, linked := o.Link(p.Connection, p.Issuer, p.Subject)
 	if linked && link.User != p.User {
 		return false, directory.Errorf(directory.KindConflict, "subject", "the identity belongs to another user")
@@ -84,20 +84,20 @@ func tie(tx *applying, o *state.Organization, p *directory.Link) (bool, *directo
 	return true, nil
 }
 
-func detail(session *directory.Session, details *command.SessionDetails) {
+func setSessionDetails(session *directory.Session, details *command.SessionDetails) {
 	session.Idle, session.Methods = details.Idle, details.Methods
 	session.Agent, session.Address = details.Agent, details.Address
 }
 
-// open opens a session for a user and returns it. The oldest sessions over the bound end. An invited person counts as having come.
-func (tx *applying) open(o *state.Organization, user *directory.User, session directory.Session) *directory.Session {
+// createSession opens a session for a user and returns it. The oldest sessions over the bound end. An invited person counts as having come.
+func (tx *txn) createSession(o *state.Organization, user *directory.User, session directory.Session) *directory.Session {
 	sessions := slices.Collect(o.SessionsOf(user.Number))
 	for i := 0; len(sessions)-i >= directory.MaxSessionsPerUser; i++ {
 		tx.state.DeleteSession(sessions[i])
 	}
 	session.Organization, session.User, session.UserNumber, session.Created = tx.organizationID, user.ID, user.Number, tx.now
 	if tx.state.Level() >= command.SecondLevel {
-		session = session.Fit()
+		session = session.Truncate()
 		session.Seq = tx.seq
 	}
 	state.Sessions.Put(o, &session)
@@ -105,39 +105,39 @@ func (tx *applying) open(o *state.Organization, user *directory.User, session di
 	return &session
 }
 
-func closeSession(tx *applying, p *command.CloseSession) (command.Result, *directory.Error) {
+func closeSession(tx *txn, p *command.CloseSession) (command.Result, *directory.Error) {
 	session, ok := tx.state.Session(p.Hash)
 	if !ok || session.Organization != tx.organizationID {
 		return command.Result{}, nil
 	}
 	tx.state.DeleteSession(session)
-	return tx.changed(session.Created), nil
+	return tx.changedResult(session.Created), nil
 }
 
-func endSessions(tx *applying, o *state.Organization, p *command.EndSessions) (command.Result, *directory.Error) {
+func endSessions(tx *txn, o *state.Organization, p *command.EndSessions) (command.Result, *directory.Error) {
 	once := p.Once != directory.Hash{}
 	if once {
-		if refusal := tx.unused(p.Once, p.OnceExpiry, "logout"); refusal != nil {
+		if refusal := tx.checkSingleUse(p.Once, p.OnceExpiry, "logout"); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
-	if refusal := selects(p); refusal != nil {
+	if refusal := validateSessionSelector(p); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if once {
 		tx.state.UseTransaction(p.Once, p.OnceExpiry)
 	}
-	ended := end(tx, o, p)
+	ended := deleteSelectedSessions(tx, o, p)
 	if !once && ended == 0 {
 		return command.Result{}, nil
 	}
-	tx.tellEnded(p)
-	return tx.changed(tx.now), nil
+	tx.auditEndedSessions(p)
+	return tx.changedResult(tx.now), nil
 }
 
-// tellEnded says whose sessions an owner ended, and why. People who sign out, here or at their provider, would leave no room
+// auditEndedSessions says whose sessions an owner ended, and why. People who sign out, here or at their provider, would leave no room
 // for anything else.
-func (tx *applying) tellEnded(p *command.EndSessions) {
+func (tx *txn) auditEndedSessions(p *command.EndSessions) {
 	subject := "all"
 	switch {
 	case p.ID != "" && p.User != "", p.Subject != "", p.ProviderSID != "":
@@ -149,35 +149,35 @@ func (tx *applying) tellEnded(p *command.EndSessions) {
 	case p.Connection != "":
 		subject = string(p.Connection)
 	}
-	tx.tell("sessions.ended", subject, p.Cause)
+	tx.audit("sessions.ended", subject, p.Cause)
 }
 
-// selects wants a command that says whose sessions it means.
-func selects(p *command.EndSessions) *directory.Error {
-	some := p.ID != "" || p.User != "" || p.Connection != ""
+// validateSessionSelector wants a command that says whose sessions it means.
+func validateSessionSelector(p *command.EndSessions) *directory.Error {
+	hasFilter := p.ID != "" || p.User != "" || p.Connection != ""
 	switch {
 	case p.Connection == "" && (p.Subject != "" || p.ProviderSID != ""):
 		return directory.Errorf(directory.KindInvalid, "connection", "a subject and a provider's session are of a connection")
-	case p.All == some:
+	case p.All == hasFilter:
 		return directory.Errorf(directory.KindInvalid, "", "name a session, a user or a connection, or all sessions")
 	}
 	return nil
 }
 
-// end ends the sessions that are meant and counts them.
-func end(tx *applying, o *state.Organization, p *command.EndSessions) int {
+// deleteSelectedSessions ends the sessions that are meant and counts them.
+func deleteSelectedSessions(tx *txn, o *state.Organization, p *command.EndSessions) int {
 	if p.All {
 		return tx.state.DeleteAllSessions(o)
 	}
-	ended := matching(tx, o, p)
+	ended := findMatchingSessions(tx, o, p)
 	for _, session := range ended {
 		tx.state.DeleteSession(session)
 	}
 	return len(ended)
 }
 
-// matching collects the sessions that match every field that is set, by the narrowest index.
-func matching(tx *applying, o *state.Organization, p *command.EndSessions) []*directory.Session {
+// findMatchingSessions collects the sessions that match every field that is set, by the narrowest index.
+func findMatchingSessions(tx *txn, o *state.Organization, p *command.EndSessions) []*directory.Session {
 	var candidates []*directory.Session
 	switch {
 	case p.ID != "":
@@ -189,9 +189,11 @@ func matching(tx *applying, o *state.Organization, p *command.EndSessions) []*di
 			candidates = slices.Collect(o.SessionsOf(user.Number))
 		}
 	default:
-		return o.SessionsThrough(p.Connection, p.Subject, p.ProviderSID)
+		return o.ConnectionSessions(p.Connection, p.Subject, p.ProviderSID)
 	}
-	differs := func(want, got string) bool { return want != "" && directory.Cut(want, directory.MaxSessionText) != got }
+	differs := func(want, got string) bool {
+		return want != "" && directory.Truncate(want, directory.MaxSessionText) != got
+	}
 	return slices.DeleteFunc(candidates, func(s *directory.Session) bool {
 		return s.Organization != tx.organizationID || p.User != "" && s.User != p.User ||
 			p.Connection != "" && s.Connection != p.Connection ||
@@ -199,7 +201,7 @@ func matching(tx *applying, o *state.Organization, p *command.EndSessions) []*di
 	})
 }
 
-func touchSessions(tx *applying, p *command.TouchSessions) (command.Result, *directory.Error) {
+func touchSessions(tx *txn, p *command.TouchSessions) (command.Result, *directory.Error) {
 	if len(p.Uses) > command.MaxSessionUses {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses at once", command.MaxSessionUses)
 	}
@@ -212,7 +214,7 @@ func touchSessions(tx *applying, p *command.TouchSessions) (command.Result, *dir
 
 // touchSession notes one use and reports whether it was news. A service's clock may be ahead of the ledger's, a use may not; and
 // a use after the session's end is none.
-func touchSession(tx *applying, use *command.SessionUse) bool {
+func touchSession(tx *txn, use *command.SessionUse) bool {
 	session, ok := tx.state.Session(use.Hash)
 	at := min(use.At, tx.now)
 	if !ok || at <= max(session.Seen, session.Created) || session.Expired(at) {
@@ -228,8 +230,8 @@ func touchSession(tx *applying, use *command.SessionUse) bool {
 	return true
 }
 
-func joinSession(tx *applying, o *state.Organization, p *command.JoinSession) (command.Result, *directory.Error) {
-	if refusal := tx.unused(p.Code, p.CodeExpiry, "authorization code"); refusal != nil {
+func joinSession(tx *txn, o *state.Organization, p *command.JoinSession) (command.Result, *directory.Error) {
+	if refusal := tx.checkSingleUse(p.Code, p.CodeExpiry, "authorization code"); refusal != nil {
 		return command.Result{}, refusal
 	}
 	session, ok := tx.state.Session(p.Session)
@@ -244,8 +246,8 @@ func joinSession(tx *applying, o *state.Organization, p *command.JoinSession) (c
 	if !slices.Contains(session.Applications, p.Application) {
 		next := *session
 		next.Applications = append(slices.Clone(session.Applications), application.ID)
-		if over := len(next.Applications) - directory.MaxSessionApplications; over > 0 {
-			next.Applications = next.Applications[over:]
+		if excess := len(next.Applications) - directory.MaxSessionApplications; excess > 0 {
+			next.Applications = next.Applications[excess:]
 		}
 		session = &next
 		state.Sessions.Put(o, session)
@@ -253,10 +255,10 @@ func joinSession(tx *applying, o *state.Organization, p *command.JoinSession) (c
 	if p.Chain {
 		state.Sessions.Put(o, session.WithChain(directory.RefreshChain{ID: tx.seq, Application: application.ID}))
 	}
-	return tx.changed(session.Created), nil
+	return tx.changedResult(session.Created), nil
 }
 
-func rotateRefresh(tx *applying, o *state.Organization, p *command.RotateRefresh) (command.Result, *directory.Error) {
+func rotateRefresh(tx *txn, o *state.Organization, p *command.RotateRefresh) (command.Result, *directory.Error) {
 	session, ok := tx.state.Session(p.Session)
 	if !ok || session.Organization != tx.organizationID || session.Expired(tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "session", "the session has ended")
@@ -265,27 +267,27 @@ func rotateRefresh(tx *applying, o *state.Organization, p *command.RotateRefresh
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "chain", "the refresh token has ended")
 	}
-	if used, ok := chain.InGrace(p.Turn, tx.now); ok {
+	if used, ok := chain.InGracePeriod(p.Turn, tx.now); ok {
 		return command.Result{Modified: used}, nil
 	}
 	if p.Turn != chain.Turn {
 		state.Sessions.Put(o, session.WithoutChain(chain.ID))
 		return command.Result{Changed: true}, nil
 	}
-	state.Sessions.Put(o, session.WithChain(chain.Rotated(tx.now)))
-	return tx.changed(session.Created), nil
+	state.Sessions.Put(o, session.WithChain(chain.Rotate(tx.now)))
+	return tx.changedResult(session.Created), nil
 }
 
-func deleteLink(tx *applying, o *state.Organization, p *command.DeleteLink) (command.Result, *directory.Error) {
+func deleteLink(tx *txn, o *state.Organization, p *command.DeleteLink) (command.Result, *directory.Error) {
 	link, ok := o.Link(p.Connection, p.Issuer, p.Subject)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "the identity is tied to nobody")
 	}
 	state.Links.Delete(o, link)
 	if user, ok := o.User(link.User); ok {
-		tx.signInOf = user
+		tx.signInUser = user
 		tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool { return s.Connection == link.Connection })
 	}
-	tx.tell("link.deleted", string(p.Connection), "")
-	return tx.changed(link.Created), nil
+	tx.audit("link.deleted", string(p.Connection), "")
+	return tx.changedResult(link.Created), nil
 }

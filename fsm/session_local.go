@@ -12,14 +12,14 @@ import (
 // nobody knows beforehand, is added to it.
 const rootKey = "\x00root"
 
-func openLocalSession(tx *applying, o *state.Organization, p *command.OpenLocalSession) (command.Result, *directory.Error) {
-	if refusal := tx.unused(p.Challenge, p.ChallengeExpiry, "sign-in"); refusal != nil {
+func openLocalSession(tx *txn, o *state.Organization, p *command.OpenLocalSession) (command.Result, *directory.Error) {
+	if refusal := tx.checkSingleUse(p.Challenge, p.ChallengeExpiry, "sign-in"); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := tx.sessionFree(p.Hash); refusal != nil {
+	if refusal := tx.checkSessionHashUnused(p.Hash); refusal != nil {
 		return command.Result{}, refusal
 	}
-	kind, refusal := accountKind(tx, o, p)
+	kind, refusal := authorizeLocalSignIn(tx, o, p)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -29,32 +29,32 @@ func openLocalSession(tx *applying, o *state.Organization, p *command.OpenLocalS
 	}
 	user, _ := o.User(p.User)
 	if kind != directory.AccountInvited {
-		if user, refusal = rootUser(tx, o, p.User); refusal != nil {
+		if user, refusal = ensureRootUser(tx, o, p.User); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
-	user = tx.verifyByMailbox(o, user)
+	user = tx.verifyEmailOnLocalSignIn(o, user)
 	if used != nil {
 		tx.state.PutCredentials(o, used)
 	}
 	tx.state.UseTransaction(p.Challenge, p.ChallengeExpiry)
 	session := directory.Session{ID: p.ID, Hash: p.Hash, Kind: directory.SessionLocal, Expires: tx.now + directory.Time(p.Lifetime)}
-	detail(&session, &p.SessionDetails)
+	setSessionDetails(&session, &p.SessionDetails)
 	if kind == directory.AccountBreakGlass {
 		session.Kind, session.Email, session.Idle = directory.SessionBreakGlass, p.Email, 0
 		session.Expires = min(session.Expires, tx.now+directory.BreakGlassLifetime)
-		tx.message(directory.Message{Kind: directory.MessageBreakGlass, Subject: p.Email})
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageBreakGlass, Subject: p.Email})
 	}
 	address := ""
 	if kind != directory.AccountInvited {
 		address = p.Email
-		tx.tell("session."+session.Kind.String(), address, string(p.ID))
+		tx.audit("session."+session.Kind.String(), address, string(p.ID))
 	}
-	tx.signedIn(o, tx.open(o, user, session), address, "", false)
-	return tx.changed(tx.now), nil
+	tx.logSignIn(o, tx.createSession(o, user, session), address, "", false)
+	return tx.changedResult(tx.now), nil
 }
 
-func freeRootKey(o *state.Organization, id directory.ResourceID) string {
+func uniqueRootKey(o *state.Organization, id directory.ResourceID) string {
 	if _, taken := o.UserByName(rootKey); taken {
 		return rootKey + string(id)
 	}
@@ -63,32 +63,32 @@ func freeRootKey(o *state.Organization, id directory.ResourceID) string {
 
 // stands says what the address is to the organization; unknown people are refused, and invited people who must use the identity
 // provider.
-func accountKind(tx *applying, o *state.Organization, p *command.OpenLocalSession) (directory.AccountKind, *directory.Error) {
+func authorizeLocalSignIn(tx *txn, o *state.Organization, p *command.OpenLocalSession) (directory.AccountKind, *directory.Error) {
 	kind, user := o.AccountKind(p.Email)
 	if kind == directory.AccountRoot || kind == directory.AccountBreakGlass {
 		return kind, nil
 	}
-	if kind == directory.AccountNone || user.ID != p.User || !user.Active || o.Lapsed(user, tx.now) {
+	if kind == directory.AccountNone || user.ID != p.User || !user.Active || o.InvitationExpired(user, tx.now) {
 		return 0, directory.Errorf(directory.KindForbidden, "email", "this address may not sign in here")
 	}
-	if o.MustUseProvider(p.Email) {
+	if o.RequiresSSO(p.Email) {
 		return 0, directory.Errorf(directory.KindForbidden, "email", "this address signs in through the identity provider")
 	}
-	if o.ShutsOut(user, tx.now) {
-		return 0, suspended()
+	if o.IsLockedOut(user, tx.now) {
+		return 0, suspendedError()
 	}
 	return directory.AccountInvited, nil
 }
 
 // useCredentials returns the credentials after their use, nil where none was named.
-func useCredentials(tx *applying, o *state.Organization, p *command.OpenLocalSession) (*directory.Credentials, *directory.Error) {
+func useCredentials(tx *txn, o *state.Organization, p *command.OpenLocalSession) (*directory.Credentials, *directory.Error) {
 	recovery := p.Recovery != directory.Hash{}
 	if !recovery && p.Passkey == "" {
 		return nil, nil
 	}
 	next := directory.Credentials{}
-	if present, ok := o.Credentials(p.Email); ok {
-		next = *present
+	if current, ok := o.Credentials(p.Email); ok {
+		next = *current
 	}
 	next.Modified, next.Version = tx.now, tx.seq
 	if recovery {
@@ -109,25 +109,25 @@ func useCredentials(tx *applying, o *state.Organization, p *command.OpenLocalSes
 	return &next, nil
 }
 
-// rootUser returns the organization's root user at its present address; it is made with the id where there is none.
-func rootUser(tx *applying, o *state.Organization, id directory.ResourceID) (*directory.User, *directory.Error) {
+// ensureRootUser returns the organization's root user at its present address; it is made with the id where there is none.
+func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*directory.User, *directory.Error) {
 	address := o.Record().RootEmail
-	old, had := o.RootUser()
+	old, exists := o.RootUser()
 	switch {
-	case had && !old.Active:
+	case exists && !old.Active:
 		return nil, directory.Errorf(directory.KindForbidden, "user", "the root user is not active")
-	case had && old.Email() == address:
+	case exists && old.Email() == address:
 		return old, nil
-	case !had && (id == "" || o.Taken(id)):
+	case !exists && (id == "" || o.IDInUse(id)):
 		return nil, directory.Errorf(directory.KindConflict, "user", "id %q is taken", id)
 	}
 	next := directory.User{
 		ID: id, Source: directory.SourceRoot, Active: true, DisplayName: "Root user", Attributes: directory.Pack("{}"), Created: tx.now,
 	}
-	if had {
+	if exists {
 		next = *old
 	} else {
-		next.Number, next.UserNameKey = o.NextNumber(), freeRootKey(o, id)
+		next.Number, next.UserNameKey = o.NextNumber(), uniqueRootKey(o, id)
 	}
 	next.UserName, next.Emails, next.Modified, next.Version = "root", nil, tx.now, tx.seq
 	if address != "" {

@@ -8,10 +8,10 @@ import (
 	"domicile/fsm/directory"
 )
 
-// local makes a sign-in of an address whose session and challenge have the number n.
-func (l *ledger) local(n int, address string) *command.OpenLocalSession {
+// localSignIn makes a sign-in of an address whose session and challenge have the number n.
+func (l *ledger) localSignIn(n int, address string) *command.OpenLocalSession {
 	return &command.OpenLocalSession{
-		ID: directory.SessionID(fmt.Sprint("session-", n)), Hash: number(n), Email: address, User: "root-1", Challenge: number(20_000 + n),
+		ID: directory.SessionID(fmt.Sprint("session-", n)), Hash: testHash(n), Email: address, User: "root-1", Challenge: testHash(20_000 + n),
 		ChallengeExpiry: l.now + 300_000_000, Lifetime: 7200_000_000, SessionDetails: command.SessionDetails{Idle: 600_000_000, Agent: "Safari"},
 	}
 }
@@ -23,8 +23,8 @@ func (l *ledger) invite(id directory.ResourceID, address string) {
 	}})
 }
 
-// reorganize updates the organization.
-func (l *ledger) reorganize(change func(*command.OrganizationFields)) {
+// updateAcme updates the organization.
+func (l *ledger) updateAcme(change func(*command.OrganizationFields)) {
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, RootEmail: "root@acme.example",
 	}
@@ -33,129 +33,129 @@ func (l *ledger) reorganize(change func(*command.OrganizationFields)) {
 }
 
 func TestOpenLocalSession_root(t *testing.T) {
-	l := second(t, 1)
+	l := newSessionLedger(t, 1)
 	if _, ok := l.organization("acme").RootUser(); ok {
 		t.Fatal("there is a root user before anybody signed in")
 	}
-	taken := l.local(0, "root@acme.example")
+	taken := l.localSignIn(0, "root@acme.example")
 	taken.User = userID(0)
-	l.refuse("acme", taken, directory.KindConflict)
-	l.do("acme", l.local(0, "root@acme.example"))
+	l.mustReject("acme", taken, directory.KindConflict)
+	l.do("acme", l.localSignIn(0, "root@acme.example"))
 	root, _ := l.organization("acme").RootUser()
 	if root.ID != "root-1" || root.UserName != "root@acme.example" || root.UserNameKey != rootKey || !root.Active || root.DisplayName != "Root user" {
 		t.Errorf("the root user is %+v", root)
 	}
-	second := l.local(1, "root@acme.example")
+	second := l.localSignIn(1, "root@acme.example")
 	second.User = "root-2"
 	l.do("acme", second)
-	if again, _ := l.organization("acme").RootUser(); again.ID != root.ID || l.organization("acme").UserCount(directory.SourceRoot) != 1 {
+	if current, _ := l.organization("acme").RootUser(); current.ID != root.ID || l.organization("acme").UserCount(directory.SourceRoot) != 1 {
 		t.Error("there is a second root user")
 	}
-	session, _ := l.fsm.View().Session(number(1))
+	session, _ := l.fsm.View().Session(testHash(1))
 	if session.Kind != directory.SessionLocal || session.User != "root-1" || session.Connection != "" || session.Email != "" ||
 		session.Expires != l.now+7200_000_000 || session.Idle != 600_000_000 || session.Agent != "Safari" || session.Seq == 0 {
 		t.Errorf("session %+v", session)
 	}
-	l.reorganize(func(f *command.OrganizationFields) { f.RootEmail = "boss@acme.example" })
-	l.refuse("acme", l.local(2, "root@acme.example"), directory.KindForbidden)
-	l.do("acme", l.local(2, "boss@acme.example"))
+	l.updateAcme(func(f *command.OrganizationFields) { f.RootEmail = "boss@acme.example" })
+	l.mustReject("acme", l.localSignIn(2, "root@acme.example"), directory.KindForbidden)
+	l.do("acme", l.localSignIn(2, "boss@acme.example"))
 	if moved, _ := l.organization("acme").RootUser(); moved.Email() != "boss@acme.example" || moved.ID != root.ID || moved.Version == root.Version {
 		t.Errorf("the root user is %+v", moved)
 	}
-	l.sound()
+	l.checkAndRestore()
 }
 
 // A user who took the root user's key cannot keep it out.
 func TestOpenLocalSession_rootKeyTaken(t *testing.T) {
-	l := second(t, 0)
-	squatter := fields(0, true)
+	l := newSessionLedger(t, 0)
+	squatter := testUserFields(0, true)
 	squatter.UserName, squatter.UserNameKey = rootKey, rootKey
 	l.do("acme", &command.CreateUser{ID: "squatter", Source: directory.SourceSCIM, UserFields: squatter})
-	l.do("acme", l.local(0, "root@acme.example"))
+	l.do("acme", l.localSignIn(0, "root@acme.example"))
 	if root, ok := l.organization("acme").RootUser(); !ok || root.UserNameKey == rootKey {
 		t.Errorf("the root user is %+v", root)
 	}
-	l.sound()
+	l.checkAndRestore()
 }
 
 // The root user stays as it is, whatever is done to users.
-func TestRootUser_stays(t *testing.T) {
-	l := second(t, 1)
-	l.do("acme", l.local(0, "root@acme.example"))
+func TestRootUser_cannotBeDeletedConvertedOrRenamed(t *testing.T) {
+	l := newSessionLedger(t, 1)
+	l.do("acme", l.localSignIn(0, "root@acme.example"))
 	root, _ := l.organization("acme").RootUser()
-	l.refuse("acme", &command.DeleteUser{ID: root.ID}, directory.KindForbidden)
-	l.refuse("acme", &command.ConvertUsers{IDs: []directory.ResourceID{root.ID}, To: directory.SourceSCIM}, directory.KindInvalid)
+	l.mustReject("acme", &command.DeleteUser{ID: root.ID}, directory.KindForbidden)
+	l.mustReject("acme", &command.ConvertUsers{IDs: []directory.ResourceID{root.ID}, To: directory.SourceSCIM}, directory.KindInvalid)
 	l.do("acme", &command.RenameUsers{})
 	if after, _ := l.organization("acme").RootUser(); after != root {
 		t.Errorf("the root user is %+v", after)
 	}
 	deactivated := command.UserFields{UserName: "root", UserNameKey: rootKey, Attributes: "{}"}
 	l.do("acme", &command.ReplaceUser{ID: root.ID, UserFields: deactivated})
-	l.refuse("acme", l.local(1, "root@acme.example"), directory.KindForbidden)
-	l.sound()
+	l.mustReject("acme", l.localSignIn(1, "root@acme.example"), directory.KindForbidden)
+	l.checkAndRestore()
 }
 
-func TestOpenLocalSession_refuses(t *testing.T) {
-	l := second(t, 1)
+func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
+	l := newSessionLedger(t, 1)
 	l.invite("ann", "ann@acme.example")
-	l.do("acme", l.local(0, "root@acme.example"))
-	l.do("acme", &command.PutRecovery{Email: "ann@acme.example", Handle: "h", Hashes: []directory.Hash{number(500)}})
+	l.do("acme", l.localSignIn(0, "root@acme.example"))
+	l.do("acme", &command.PutRecovery{Email: "ann@acme.example", Handle: "h", Hashes: []directory.Hash{testHash(500)}})
 	for name, c := range map[string]struct {
 		change func(*command.OpenLocalSession)
 		want   directory.Kind
 	}{
-		"used challenge":        {func(p *command.OpenLocalSession) { p.Challenge = number(20_000) }, directory.KindReplayed},
+		"used challenge":        {func(p *command.OpenLocalSession) { p.Challenge = testHash(20_000) }, directory.KindReplayed},
 		"late challenge":        {func(p *command.OpenLocalSession) { p.ChallengeExpiry = l.now - 1 }, directory.KindUnauthenticated},
-		"hash of another":       {func(p *command.OpenLocalSession) { p.Hash = number(0) }, directory.KindConflict},
+		"hash of another":       {func(p *command.OpenLocalSession) { p.Hash = testHash(0) }, directory.KindConflict},
 		"outsider":              {func(p *command.OpenLocalSession) { p.Email = "eve@acme.example" }, directory.KindForbidden},
 		"nobody":                {func(p *command.OpenLocalSession) { p.Email = "" }, directory.KindForbidden},
 		"provisioned":           {func(p *command.OpenLocalSession) { p.Email, p.User = "user.0@acme.example", userID(0) }, directory.KindForbidden},
 		"invited as another":    {func(p *command.OpenLocalSession) { p.Email, p.User = "ann@acme.example", userID(0) }, directory.KindForbidden},
-		"unknown recovery code": {func(p *command.OpenLocalSession) { p.Recovery = number(501) }, directory.KindForbidden},
-		"another's code":        {func(p *command.OpenLocalSession) { p.Recovery = number(500) }, directory.KindForbidden},
+		"unknown recovery code": {func(p *command.OpenLocalSession) { p.Recovery = testHash(501) }, directory.KindForbidden},
+		"another's code":        {func(p *command.OpenLocalSession) { p.Recovery = testHash(500) }, directory.KindForbidden},
 		"unknown passkey":       {func(p *command.OpenLocalSession) { p.Passkey = "key" }, directory.KindForbidden},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := l.local(1, "root@acme.example")
+			p := l.localSignIn(1, "root@acme.example")
 			c.change(p)
-			l.refuse("acme", p, c.want)
+			l.mustReject("acme", p, c.want)
 		})
 	}
-	l.refuse("nowhere", l.local(1, "root@acme.example"), directory.KindNotFound)
-	l.do("acme", l.local(1, "root@acme.example")) // no refusal consumed the challenge
+	l.mustReject("nowhere", l.localSignIn(1, "root@acme.example"), directory.KindNotFound)
+	l.do("acme", l.localSignIn(1, "root@acme.example")) // no refusal consumed the challenge
 }
 
 func TestOpenLocalSession_invited(t *testing.T) {
-	l := second(t, 0)
+	l := newSessionLedger(t, 0)
 	l.invite("ann", "ann@acme.example")
 	l.invite("bob", "bob@elsewhere.example")
-	enter := func(n int, id directory.ResourceID, address string) *command.OpenLocalSession {
-		p := l.local(n, address)
+	signInAs := func(n int, id directory.ResourceID, address string) *command.OpenLocalSession {
+		p := l.localSignIn(n, address)
 		p.User = id
 		return p
 	}
-	l.do("acme", enter(0, "ann", "ann@acme.example"))
-	if s, _ := l.fsm.View().Session(number(0)); s.User != "ann" || s.Kind != directory.SessionLocal {
+	l.do("acme", signInAs(0, "ann", "ann@acme.example"))
+	if s, _ := l.fsm.View().Session(testHash(0)); s.User != "ann" || s.Kind != directory.SessionLocal {
 		t.Errorf("session %+v", s)
 	}
-	l.reorganize(func(f *command.OrganizationFields) { f.SignIn.RequireSSO = true })
-	l.refuse("acme", enter(1, "ann", "ann@acme.example"), directory.KindForbidden)
-	l.do("acme", enter(2, "bob", "bob@elsewhere.example"))
-	l.do("acme", l.local(3, "root@acme.example"))
+	l.updateAcme(func(f *command.OrganizationFields) { f.SignIn.RequireSSO = true })
+	l.mustReject("acme", signInAs(1, "ann", "ann@acme.example"), directory.KindForbidden)
+	l.do("acme", signInAs(2, "bob", "bob@elsewhere.example"))
+	l.do("acme", l.localSignIn(3, "root@acme.example"))
 	l.do("acme", &command.PutConnection{
 		ID: "connection", Issuer: "https://idp.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
-	l.do("acme", enter(4, "ann", "ann@acme.example")) // nothing is required while no connection is on
-	l.sound()
+	l.do("acme", signInAs(4, "ann", "ann@acme.example")) // nothing is required while no connection is on
+	l.checkAndRestore()
 }
 
 func TestOpenLocalSession_breakGlass(t *testing.T) {
-	l := second(t, 0)
-	l.reorganize(func(f *command.OrganizationFields) { f.RootEmail, f.BreakGlass = "", []string{"glass@acme.example"} })
-	l.do("acme", l.local(0, "glass@acme.example"))
+	l := newSessionLedger(t, 0)
+	l.updateAcme(func(f *command.OrganizationFields) { f.RootEmail, f.BreakGlass = "", []string{"glass@acme.example"} })
+	l.do("acme", l.localSignIn(0, "glass@acme.example"))
 	root, _ := l.organization("acme").RootUser()
-	session, _ := l.fsm.View().Session(number(0))
+	session, _ := l.fsm.View().Session(testHash(0))
 	if root.UserName != "root" || len(root.Emails) != 0 {
 		t.Errorf("the root user without address is %+v", root)
 	}
@@ -166,38 +166,38 @@ func TestOpenLocalSession_breakGlass(t *testing.T) {
 	if got := l.messages(directory.MessageBreakGlass); got != "acme  glass@acme.example " {
 		t.Errorf("messages %q", got)
 	}
-	short := l.local(1, "glass@acme.example")
+	short := l.localSignIn(1, "glass@acme.example")
 	short.Lifetime = 60_000_000
 	l.do("acme", short)
-	if s, _ := l.fsm.View().Session(number(1)); s.Expires != l.now+60_000_000 {
+	if s, _ := l.fsm.View().Session(testHash(1)); s.Expires != l.now+60_000_000 {
 		t.Error("a shorter life was made longer")
 	}
-	l.sound()
+	l.checkAndRestore()
 }
 
 func TestOpenLocalSession_credentials(t *testing.T) {
-	l := second(t, 0)
-	codes := []directory.Hash{number(500), number(501)}
+	l := newSessionLedger(t, 0)
+	codes := []directory.Hash{testHash(500), testHash(501)}
 	l.do("acme", &command.PutRecovery{Email: "root@acme.example", Handle: "h", Hashes: codes})
 	l.do("acme", &command.PutPasskey{Email: "root@acme.example", Handle: "other", Passkey: directory.Passkey{ID: "key", PublicKey: "cose", SignCount: 3}})
-	p := l.local(0, "root@acme.example")
-	p.Recovery = number(500)
+	p := l.localSignIn(0, "root@acme.example")
+	p.Recovery = testHash(500)
 	l.do("acme", p)
-	again := l.local(1, "root@acme.example")
-	again.Recovery = number(500)
-	l.refuse("acme", again, directory.KindForbidden)
-	again.Recovery, again.Passkey, again.SignCount = directory.Hash{}, "key", 9
+	next := l.localSignIn(1, "root@acme.example")
+	next.Recovery = testHash(500)
+	l.mustReject("acme", next, directory.KindForbidden)
+	next.Recovery, next.Passkey, next.SignCount = directory.Hash{}, "key", 9
 	l.now++
-	l.do("acme", again)
+	l.do("acme", next)
 	c, _ := l.organization("acme").Credentials("root@acme.example")
-	if len(c.Recovery) != 1 || c.Recovery[0] != number(501) || c.Handle != "h" {
+	if len(c.Recovery) != 1 || c.Recovery[0] != testHash(501) || c.Handle != "h" {
 		t.Errorf("credentials %+v", c)
 	}
 	if key := c.Passkeys[0]; key.SignCount != 9 || key.LastUsed != l.now || key.Created == l.now || key.PublicKey != "cose" {
 		t.Errorf("passkey %+v", key)
 	}
-	if _, ok := l.fsm.View().CredentialsByRecovery(number(500)); ok {
+	if _, ok := l.fsm.View().CredentialsByRecovery(testHash(500)); ok {
 		t.Error("the used code still finds its owner")
 	}
-	l.sound()
+	l.checkAndRestore()
 }

@@ -7,12 +7,12 @@ import (
 	"domicile/fsm/directory"
 )
 
-func putSettings(tx *applying, p *command.PutSettings) (command.Result, *directory.Error) {
+func putSettings(tx *txn, p *command.PutSettings) (command.Result, *directory.Error) {
 	old := tx.state.Settings()
-	if refusal := tx.overtaken(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := tx.checkUpsertVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := settingsKnown(&p.SettingsFields); refusal != nil {
+	if refusal := validateSettingsFields(&p.SettingsFields); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next := &directory.Settings{SettingsFields: directory.SettingsFields(p.SettingsFields), Modified: tx.now, Version: tx.seq}
@@ -20,16 +20,16 @@ func putSettings(tx *applying, p *command.PutSettings) (command.Result, *directo
 		return command.Result{Version: old.Version, Modified: old.Modified}, nil
 	}
 	tx.state.PutSettings(next)
-	tx.tellByHand("settings.changed", "", "", between(tx, old, next, settingsValues)...)
-	return tx.changed(0), nil
+	tx.auditManual("settings.changed", "", "", auditDiff(tx, old, next, settingsValues)...)
+	return tx.changedResult(0), nil
 }
 
-func settingsKnown(f *command.SettingsFields) *directory.Error {
+func validateSettingsFields(f *command.SettingsFields) *directory.Error {
 	if len(f.Plans) > directory.MaxPlans {
 		return directory.Errorf(directory.KindTooLarge, "plans", "at most %d plans", directory.MaxPlans)
 	}
-	named := func(plan directory.Plan) bool { return plan.Name == f.DefaultPlan }
-	if f.DefaultPlan != "" && !slices.ContainsFunc(f.Plans, named) {
+	isDefault := func(plan directory.Plan) bool { return plan.Name == f.DefaultPlan }
+	if f.DefaultPlan != "" && !slices.ContainsFunc(f.Plans, isDefault) {
 		return directory.Errorf(directory.KindInvalid, "default_plan", "the default plan must be one of the plans")
 	}
 	if len(f.ProviderPorts) > directory.MaxProviderPorts {

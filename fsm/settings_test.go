@@ -18,7 +18,7 @@ func TestPutSettings(t *testing.T) {
 	if r := l.do("", &command.PutSettings{}); r.Changed || r.Version != 0 {
 		t.Errorf("settings that are there already: %+v", r)
 	}
-	l.refuse("", &command.PutSettings{ExpectVersion: 1, SettingsFields: fields}, directory.KindStale)
+	l.mustReject("", &command.PutSettings{ExpectVersion: 1, SettingsFields: fields}, directory.KindStale)
 	first := l.do("", &command.PutSettings{SettingsFields: fields})
 	before := l.fsm.View()
 	if s := before.Settings(); s.Version != first.Seq || s.Modified != l.now || s.Rate() != 7 || !s.Allows("").SignIn || s.Allows("").SCIM {
@@ -39,7 +39,7 @@ func TestPutSettings(t *testing.T) {
 			l.TB = t
 			bad := fields
 			c.change(&bad)
-			l.refuse("", &command.PutSettings{SettingsFields: bad}, c.want)
+			l.mustReject("", &command.PutSettings{SettingsFields: bad}, c.want)
 		})
 	}
 	l.TB = t
@@ -47,16 +47,16 @@ func TestPutSettings(t *testing.T) {
 	if s := l.fsm.View().Settings(); len(s.Plans) != 0 || s.Rate() != directory.DefaultRequestRate || before.Settings().Rate() != 7 {
 		t.Errorf("settings %+v, in the view before %+v", s, before.Settings())
 	}
-	l.fsm = reborn(t, l.fsm)
+	l.fsm = cloneViaSnapshot(t, l.fsm)
 	if l.fsm.View().Settings().Version == 0 {
 		t.Error("a restore lost the settings")
 	}
 }
 
 // Of two who put something that neither has seen, the later one is refused, and reads first. A ledger of an older level takes both.
-func TestPut_twoFirst(t *testing.T) {
+func TestPut_secondBlindWriteIsRejected(t *testing.T) {
 	for level, later := range map[uint64]directory.Kind{command.SecondLevel: 0, command.ThirdLevel: directory.KindStale} {
-		l := newLedger(t).acme(0)
+		l := newLedger(t).withAcme(0)
 		l.do("", &command.RaiseLevel{Level: level})
 		for organization, pair := range map[directory.OrganizationID][2]command.Payload{
 			"":     {&command.PutSettings{SettingsFields: command.SettingsFields{RequestRate: 7}}, &command.PutSettings{}},
@@ -66,7 +66,7 @@ func TestPut_twoFirst(t *testing.T) {
 			if later == 0 {
 				l.do(organization, pair[1])
 			} else {
-				l.refuse(organization, pair[1], later)
+				l.mustReject(organization, pair[1], later)
 			}
 		}
 	}
@@ -74,16 +74,16 @@ func TestPut_twoFirst(t *testing.T) {
 
 // What leads to active SCIM is decided step by step; the services decide who may take one.
 func TestOrganizations_provisioning(t *testing.T) {
-	l := newLedger(t).acme(0)
+	l := newLedger(t).withAcme(0)
 	put := func(state directory.ProvisioningState) *command.UpdateOrganization {
 		return &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", SCIM: state}}
 	}
 	l.do("acme", put(directory.SCIMRequested))
 	l.do("acme", put(directory.SCIMApproved))
-	l.refuse("acme", put(directory.SCIMRequested), directory.KindConflict)
+	l.mustReject("acme", put(directory.SCIMRequested), directory.KindConflict)
 	l.do("acme", put(directory.SCIMActive))
-	l.refuse("acme", put(directory.SCIMApproved), directory.KindConflict)
-	l.refuse("acme", put(9), directory.KindInvalid)
+	l.mustReject("acme", put(directory.SCIMApproved), directory.KindConflict)
+	l.mustReject("acme", put(9), directory.KindInvalid)
 	if r := l.do("acme", put(directory.SCIMActive)); r.Changed {
 		t.Error("staying changed something")
 	}
@@ -107,8 +107,8 @@ func TestOrganizations_provisioning(t *testing.T) {
 	}
 	bad := full
 	bad.DeletePolicy = 2
-	l.refuse("acme", &command.UpdateOrganization{OrganizationFields: bad}, directory.KindInvalid)
+	l.mustReject("acme", &command.UpdateOrganization{OrganizationFields: bad}, directory.KindInvalid)
 	bad.Slug = "new"
-	l.refuse("new", &command.CreateOrganization{OrganizationFields: bad}, directory.KindInvalid)
+	l.mustReject("new", &command.CreateOrganization{OrganizationFields: bad}, directory.KindInvalid)
 	l.do("acme", put(directory.SCIMOff))
 }

@@ -6,29 +6,29 @@ import (
 	"domicile/fsm/state"
 )
 
-// signedIn writes the row of a session that was just opened. The address is that of the root user or of break glass.
-func (tx *applying) signedIn(o *state.Organization, session *directory.Session, email, measures string, linked bool) {
+// logSignIn writes the row of a session that was just opened. The address is that of the root user or of break glass.
+func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, email, measures string, linked bool) {
 	if tx.state.Level() < command.SecondLevel {
 		return
 	}
 	o.AppendSignIn(directory.SignIn{
-		Seq: tx.seq, At: tx.now, Way: directory.WayOf(session.Kind), Connection: session.Connection, User: session.User,
+		Seq: tx.seq, At: tx.now, Method: directory.SignInMethodOf(session.Kind), Connection: session.Connection, User: session.User,
 		Session: session.ID, Email: email, Linked: linked, Agent: session.Agent, Address: session.Address, Measures: measures,
-	}.Fit(), tx.now, tx.state.Level())
+	}.Truncate(), tx.now, tx.state.Level())
 }
 
-func recordRefusals(tx *applying, o *state.Organization, p *command.RecordRefusals) (command.Result, *directory.Error) {
+func recordRefusals(tx *txn, o *state.Organization, p *command.RecordRefusals) (command.Result, *directory.Error) {
 	if len(p.Rows) > directory.MaxRefusalBatch {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows", "at most %d refusals at a time", directory.MaxRefusalBatch)
 	}
 	for i := range p.Rows {
-		if !p.Rows[i].Refused() || !p.Rows[i].Way.Valid() {
+		if !p.Rows[i].IsRefusal() || !p.Rows[i].Method.Valid() {
 			return command.Result{}, directory.Errorf(directory.KindInvalid, "rows", "a refusal has a reason and a way")
 		}
 	}
 	written := false
 	for i, row := range p.Rows {
-		if row.User != "" && !remembered(o, row.User) {
+		if row.User != "" && !isExistingOrRestorable(o, row.User) {
 			continue // erased meanwhile, and the row with it
 		}
 		if row.User == "" && tx.state.NameErasedSince(o, row.Email, row.At) {
@@ -39,18 +39,18 @@ func recordRefusals(tx *applying, o *state.Organization, p *command.RecordRefusa
 		}
 		row.Seq, row.Ordinal = tx.seq, uint32(i)
 		row.At = min(max(row.At, tx.now-directory.MaxRefusalAge), tx.now)
-		o.AppendSignIn(row.Fit(), tx.now, tx.state.Level())
+		o.AppendSignIn(row.Truncate(), tx.now, tx.state.Level())
 		written = true
 	}
 	if !written {
 		return command.Result{}, nil
 	}
-	return tx.changed(tx.now), nil
+	return tx.changedResult(tx.now), nil
 }
 
-// remembered reports whether a user is there, or may be restored.
-func remembered(o *state.Organization, id directory.ResourceID) bool {
-	if _, there := o.User(id); there {
+// isExistingOrRestorable reports whether a user is there, or may be restored.
+func isExistingOrRestorable(o *state.Organization, id directory.ResourceID) bool {
+	if _, ok := o.User(id); ok {
 		return true
 	}
 	_, deleted := o.DeletedUser(id)

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func stageMembers(tx *applying, o *state.Organization, p *command.StageMembers) (command.Result, *directory.Error) {
+func stageMembers(tx *txn, o *state.Organization, p *command.StageMembers) (command.Result, *directory.Error) {
 	if p.Change == (directory.ChangeID{}) {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "change", "a staged change needs an id")
 	}
@@ -17,9 +17,9 @@ func stageMembers(tx *applying, o *state.Organization, p *command.StageMembers) 
 		return command.Result{}, refusal
 	}
 	part := directory.StagedPart{Add: add, Remove: knownNumbers(o, p.Remove)}
-	next := &directory.StagedChange{ID: p.Change, Organization: tx.organizationID, Expires: tx.now + directory.StagedLife}
+	next := &directory.StagedChange{ID: p.Change, Organization: tx.organizationID, Expires: tx.now + directory.StagedTTL}
 	changes, numbers := o.StagedCounts()
-	if old, ok := o.Staged(p.Change); ok {
+	if old, ok := o.StagedChange(p.Change); ok {
 		next.Parts = slices.Clip(old.Parts) // what is appended goes into a new list
 		changes--
 	}
@@ -33,11 +33,11 @@ func stageMembers(tx *applying, o *state.Organization, p *command.StageMembers) 
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members", "a large change has at most %d parts", directory.MaxStagedParts)
 	}
 	state.StagedChanges.Put(o, next)
-	return tx.changed(tx.now), nil
+	return tx.changedResult(tx.now), nil
 }
 
-// use drops a staged change that took effect; nil is none.
-func (tx *applying) use(o *state.Organization, change *directory.StagedChange) {
+// dropStagedChange drops a staged change that took effect; nil is none.
+func (tx *txn) dropStagedChange(o *state.Organization, change *directory.StagedChange) {
 	if change != nil {
 		state.StagedChanges.Delete(o, change)
 	}

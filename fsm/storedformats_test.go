@@ -52,7 +52,7 @@ func TestStoredFormats_matchTheSource(t *testing.T) {
 			if name := strings.TrimPrefix(types.ExprString(n.Fun), "directory."); name != "Errorf" && name != "Unavailable" {
 				break
 			}
-			if format, ok := uitest.Constant(n.Args[2]); ok {
+			if format, ok := uitest.StringConstant(n.Args[2]); ok {
 				use(format, at)
 			} else if !slices.Contains(indirect, types.ExprString(n.Args[2])) {
 				t.Errorf("%s: the format is not a literal", at)
@@ -66,7 +66,7 @@ func TestStoredFormats_matchTheSource(t *testing.T) {
 				t.Errorf("%s: use Errorf, so that the error has a format", at)
 			case "putRule":
 				for _, field := range n.Elts {
-					if format, ok := uitest.Constant(field.(*ast.KeyValueExpr).Value); ok {
+					if format, ok := uitest.StringConstant(field.(*ast.KeyValueExpr).Value); ok {
 						use(format, at)
 					}
 				}

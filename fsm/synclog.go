@@ -6,40 +6,40 @@ import (
 	"domicile/fsm/state"
 )
 
-// subject is the resource that a command was about, for the sync log. The zero value is none in particular.
-type subject struct {
+// syncSubject is the resource that a command was about, for the sync log. The zero value is none in particular.
+type syncSubject struct {
 	resource string
 	id       directory.ResourceID
 	name     string
 	document string // what was stored; empty where the command stored none
 }
 
-func userSubject(u *directory.User, document string) subject {
-	return subject{"User", u.ID, u.UserName, document}
+func userSubject(u *directory.User, document string) syncSubject {
+	return syncSubject{"User", u.ID, u.UserName, document}
 }
 
-func groupSubject(g *directory.Group) subject {
-	return subject{"Group", g.ID, g.DisplayName, g.Attributes}
+func groupSubject(g *directory.Group) syncSubject {
+	return syncSubject{"Group", g.ID, g.DisplayName, g.Attributes}
 }
 
-// bare is the subject without its document.
-func (s subject) bare() subject {
+// withoutDocument is the subject without its document.
+func (s syncSubject) withoutDocument() syncSubject {
 	s.document = ""
 	return s
 }
 
-// logNote writes the row of a command that was applied. Its document shares memory with the command; the log copies the other
+// logSyncNote writes the row of a command that was applied. Its document shares memory with the command; the log copies the other
 // texts, which stay when the document goes.
-func (tx *applying) logNote(note *directory.SyncNote, changed bool) {
+func (tx *txn) logSyncNote(note *directory.SyncNote, changed bool) {
 	row := directory.SyncRow{
 		Actor: tx.actor, Resource: tx.subject.resource, ID: tx.subject.id, Name: tx.subject.name, Changed: changed, SyncNote: *note,
-	}.Fit()
+	}.Truncate()
 	row.Document = tx.subject.document
-	tx.log(row)
+	tx.appendSyncRow(row)
 }
 
-// log appends a row to the organization's sync log, where there still is one.
-func (tx *applying) log(row directory.SyncRow) {
+// appendSyncRow appends a row to the organization's sync log, where there still is one.
+func (tx *txn) appendSyncRow(row directory.SyncRow) {
 	o, refusal := tx.organization()
 	if refusal != nil {
 		return
@@ -53,7 +53,7 @@ func (tx *applying) log(row directory.SyncRow) {
 	o.AppendSync(&row, tx.now, tx.state.Level())
 }
 
-func appendSyncLog(tx *applying, _ *state.Organization, p *command.AppendSyncLog) (command.Result, *directory.Error) {
+func appendSyncLog(tx *txn, _ *state.Organization, p *command.AppendSyncLog) (command.Result, *directory.Error) {
 	if len(p.Rows) > directory.MaxSyncBatch {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows", "at most %d rows at a time", directory.MaxSyncBatch)
 	}
@@ -61,15 +61,15 @@ func appendSyncLog(tx *applying, _ *state.Organization, p *command.AppendSyncLog
 		if row.Actor == "" {
 			row.Actor = tx.actor
 		}
-		tx.log(row.Fit().Own())
+		tx.appendSyncRow(row.Truncate().Clone())
 	}
 	if len(p.Rows) == 0 {
 		return command.Result{}, nil
 	}
-	return tx.changed(tx.now), nil
+	return tx.changedResult(tx.now), nil
 }
 
-func markNotified(tx *applying, o *state.Organization, p *command.MarkNotified) (command.Result, *directory.Error) {
+func markNotified(tx *txn, o *state.Organization, p *command.MarkNotified) (command.Result, *directory.Error) {
 	counts := o.SyncCounts()
 	if p.Failures > counts.Failures {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "failures", "there were %d failures, not %d", counts.Failures, p.Failures)
@@ -77,6 +77,6 @@ func markNotified(tx *applying, o *state.Organization, p *command.MarkNotified) 
 	if p.Failures <= counts.Notified {
 		return command.Result{}, nil
 	}
-	o.NoteNotified(p.Failures, tx.now)
-	return tx.changed(tx.now), nil
+	o.SetNotified(p.Failures, tx.now)
+	return tx.changedResult(tx.now), nil
 }

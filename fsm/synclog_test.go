@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// noted applies a command with a note.
-func (l *ledger) noted(p command.Payload, note directory.SyncNote) command.Result {
+// applyWithNote applies a command with a note.
+func (l *ledger) applyWithNote(p command.Payload, note directory.SyncNote) command.Result {
 	c := l.command("acme", p)
 	c.Actor, c.Note = "token:1", &note
 	return l.send(c)[0]
@@ -21,18 +21,18 @@ func (l *ledger) syncLog() []*directory.SyncRow {
 	return slices.Collect(l.organization("acme").SyncLog())
 }
 
-func TestNote_rows(t *testing.T) {
-	l := newLedger(t).acme(2)
-	l.do("acme", &command.CreateUser{ID: "deleted", Source: directory.SourceSCIM, UserFields: fields(7, true)})
+func TestNote_writesSyncLogRow(t *testing.T) {
+	l := newLedger(t).withAcme(2)
+	l.do("acme", &command.CreateUser{ID: "deleted", Source: directory.SourceSCIM, UserFields: testUserFields(7, true)})
 	l.do("acme", &command.DeleteUser{ID: "deleted"})
-	l.do("acme", &command.CreateUser{ID: "erased", Source: directory.SourceSCIM, UserFields: fields(8, true)})
+	l.do("acme", &command.CreateUser{ID: "erased", Source: directory.SourceSCIM, UserFields: testUserFields(8, true)})
 	l.do("acme", &command.DeleteUser{ID: "erased"})
 	group := command.GroupFields{DisplayName: "Group", DisplayNameKey: "group", Attributes: `{"displayName":"Group"}`}
 	note := directory.SyncNote{
 		Method: directory.SyncPatch, Request: "request", Client: "Okta", Operations: "replace active", Changes: []string{"active"},
 		Quirks: []string{"boolean-text"},
 	}
-	name := func(i int) string { return fields(i, true).UserName }
+	name := func(i int) string { return testUserFields(i, true).UserName }
 	user := func(id directory.ResourceID, i int, document string) directory.SyncRow {
 		return directory.SyncRow{Resource: "User", ID: id, Name: name(i), Changed: true, Document: document}
 	}
@@ -45,9 +45,9 @@ func TestNote_rows(t *testing.T) {
 		payload command.Payload
 		want    directory.SyncRow
 	}{
-		{&command.CreateUser{ID: "new", Source: directory.SourceSCIM, UserFields: fields(5, true)}, user("new", 5, "{}")},
-		{&command.ReplaceUser{ID: userID(0), UserFields: fields(0, false)}, user(userID(0), 0, "{}")},
-		{&command.ReplaceUser{ID: userID(1), UserFields: fields(1, true)}, unchanged(user(userID(1), 1, "{}"))},
+		{&command.CreateUser{ID: "new", Source: directory.SourceSCIM, UserFields: testUserFields(5, true)}, user("new", 5, "{}")},
+		{&command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)}, user(userID(0), 0, "{}")},
+		{&command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true)}, unchanged(user(userID(1), 1, "{}"))},
 		{&command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: group}, wholeGroup},
 		{&command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Add: userIDs(0, 1)}, aboutGroup},
 		{&command.UpdateGroup{ID: "group", Fields: &group}, unchanged(wholeGroup)},
@@ -59,10 +59,10 @@ func TestNote_rows(t *testing.T) {
 		{&command.ConvertUsers{IDs: userIDs(1, 2), To: directory.SourceInvited}, user(userID(1), 1, "")},
 		{&command.ConvertUsers{IDs: []directory.ResourceID{userID(1), "deleted"}, To: directory.SourceSCIM}, several},
 		{&command.RenameUsers{}, unchanged(several)},
-		{&command.StageMembers{Change: change(1)}, directory.SyncRow{Changed: true}},
+		{&command.StageMembers{Change: testChangeID(1)}, directory.SyncRow{Changed: true}},
 	} {
 		l.now++
-		result := l.noted(c.payload, note)
+		result := l.applyWithNote(c.payload, note)
 		got := l.syncLog()[0]
 		c.want.Seq, c.want.At, c.want.Actor, c.want.SyncNote = result.Seq, l.now, "token:1", note
 		if result.Error != nil || !reflect.DeepEqual(*got, c.want) {
@@ -78,9 +78,9 @@ func TestNote_rows(t *testing.T) {
 }
 
 func TestAppendSyncLog_rules(t *testing.T) {
-	l := newLedger(t).acme(0)
-	l.refuse("nowhere", &command.AppendSyncLog{}, directory.KindNotFound)
-	l.refuse("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, directory.MaxSyncBatch+1)}, directory.KindTooLarge)
+	l := newLedger(t).withAcme(0)
+	l.mustReject("nowhere", &command.AppendSyncLog{}, directory.KindNotFound)
+	l.mustReject("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, directory.MaxSyncBatch+1)}, directory.KindTooLarge)
 	if r := l.do("acme", &command.AppendSyncLog{}); r.Changed {
 		t.Error("no rows changed something")
 	}
@@ -113,10 +113,10 @@ func TestAppendSyncLog_rules(t *testing.T) {
 }
 
 func TestMarkNotified_rules(t *testing.T) {
-	l := newLedger(t).acme(0)
+	l := newLedger(t).withAcme(0)
 	l.do("acme", &command.AppendSyncLog{Rows: []directory.SyncRow{{Status: 400}, {Status: 404}}})
-	l.refuse("nowhere", &command.MarkNotified{}, directory.KindNotFound)
-	l.refuse("acme", &command.MarkNotified{Failures: 3}, directory.KindInvalid)
+	l.mustReject("nowhere", &command.MarkNotified{}, directory.KindNotFound)
+	l.mustReject("acme", &command.MarkNotified{Failures: 3}, directory.KindInvalid)
 	l.now++
 	l.do("acme", &command.MarkNotified{Failures: 2})
 	l.now++
@@ -129,19 +129,19 @@ func TestMarkNotified_rules(t *testing.T) {
 }
 
 // A retry writes no second row, and a refusal none at all.
-func TestNote_once(t *testing.T) {
-	l := newLedger(t).acme(1)
+func TestNote_isWrittenOnce(t *testing.T) {
+	l := newLedger(t).withAcme(1)
 	c := l.command("acme", createUserCommand(1))
 	c.Note = &directory.SyncNote{Method: directory.SyncPost}
 	l.send(c, c)
 	l.send(c)
-	refused := l.command("acme", createUserCommand(1))
-	refused.Note = c.Note
+	rejected := l.command("acme", createUserCommand(1))
+	rejected.Note = c.Note
 	late := l.command("acme", createUserCommand(2))
 	late.Note, late.Deadline = c.Note, l.now-1
-	gone := l.command("nowhere", createUserCommand(2))
-	gone.Note = c.Note
-	l.send(refused, late, gone)
+	unknownOrg := l.command("nowhere", createUserCommand(2))
+	unknownOrg.Note = c.Note
+	l.send(rejected, late, unknownOrg)
 	if rows := l.syncLog(); len(rows) != 1 {
 		t.Errorf("%d rows, want 1", len(rows))
 	}

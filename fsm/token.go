@@ -12,16 +12,16 @@ import (
 // maxIP bounds the text of an address, zone included.
 const maxIP = 64
 
-func createToken(tx *applying, o *state.Organization, p *command.CreateToken) (command.Result, *directory.Error) {
-	if refusal := togetherFit(p.Tokens); refusal != nil {
+func createToken(tx *txn, o *state.Organization, p *command.CreateToken) (command.Result, *directory.Error) {
+	if refusal := validateTokenSet(p.Tokens); refusal != nil {
 		return command.Result{}, refusal
 	}
 	for i := range p.Tokens {
-		if refusal := tokenFits(tx, o, &p.Tokens[i], p.Tokens[:i]); refusal != nil {
+		if refusal := validateNewToken(tx, o, &p.Tokens[i], p.Tokens[:i]); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
-	if refusal := consumable(tx, p); refusal != nil {
+	if refusal := checkAuthorizationUnused(tx, p); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if p.Consume != (directory.Hash{}) {
@@ -31,13 +31,13 @@ func createToken(tx *applying, o *state.Organization, p *command.CreateToken) (c
 		addToken(tx, o, &p.Tokens[i])
 	}
 	if first := &p.Tokens[0]; first.Kind == directory.TokenBearer { // OAuth clients get theirs by the hour
-		tx.tell("token.created", string(first.ID), first.Name)
+		tx.audit("token.created", string(first.ID), first.Name)
 	}
-	return tx.changed(tx.now), nil
+	return tx.changedResult(tx.now), nil
 }
 
-// togetherFit wants one token, or an access and a refresh token of one client.
-func togetherFit(tokens []command.NewToken) *directory.Error {
+// validateTokenSet wants one token, or an access and a refresh token of one client.
+func validateTokenSet(tokens []command.NewToken) *directory.Error {
 	for i := range tokens {
 		if !tokens[i].Kind.Valid() {
 			return directory.Errorf(directory.KindInvalid, "kind", "there is no token kind %d", tokens[i].Kind)
@@ -53,12 +53,12 @@ func togetherFit(tokens []command.NewToken) *directory.Error {
 	return nil
 }
 
-// tokenFits checks one new token against the ledger and those before it in the same command.
-func tokenFits(tx *applying, o *state.Organization, t *command.NewToken, before []command.NewToken) *directory.Error {
+// validateNewToken checks one new token against the ledger and those before it in the same command.
+func validateNewToken(tx *txn, o *state.Organization, t *command.NewToken, earlier []command.NewToken) *directory.Error {
 	_, idTaken := o.Token(t.ID)
 	_, hashTaken := tx.state.TokenByHash(t.Hash)
-	twin := func(other command.NewToken) bool { return other.ID == t.ID || other.Hash == t.Hash }
-	if idTaken || hashTaken || slices.ContainsFunc(before, twin) {
+	isDuplicate := func(other command.NewToken) bool { return other.ID == t.ID || other.Hash == t.Hash }
+	if idTaken || hashTaken || slices.ContainsFunc(earlier, isDuplicate) {
 		return directory.Errorf(directory.KindConflict, "token", "the token exists")
 	}
 	if t.Kind != directory.TokenBearer {
@@ -77,8 +77,8 @@ func tokenFits(tx *applying, o *state.Organization, t *command.NewToken, before 
 	return nil
 }
 
-// consumable checks what the tokens are given for.
-func consumable(tx *applying, p *command.CreateToken) *directory.Error {
+// checkAuthorizationUnused checks what the tokens are given for.
+func checkAuthorizationUnused(tx *txn, p *command.CreateToken) *directory.Error {
 	switch {
 	case p.Consume == directory.Hash{}:
 		return nil
@@ -91,14 +91,14 @@ func consumable(tx *applying, p *command.CreateToken) *directory.Error {
 }
 
 // addToken adds a token, and drops the oldest of its kind if there are too many.
-func addToken(tx *applying, o *state.Organization, t *command.NewToken) {
-	held := slices.Collect(o.TokensOf(t.Kind, t.Client))
-	most := t.Kind.Most()
+func addToken(tx *txn, o *state.Organization, t *command.NewToken) {
+	existing := slices.Collect(o.TokensOf(t.Kind, t.Client))
+	limit := t.Kind.Limit()
 	if t.Kind == directory.TokenBearer && o.Record().SingleToken {
-		most = 1
+		limit = 1
 	}
-	for i := 0; len(held)-i >= most; i++ {
-		state.Tokens.Delete(o, held[i])
+	for i := 0; len(existing)-i >= limit; i++ {
+		state.Tokens.Delete(o, existing[i])
 	}
 	state.Tokens.Put(o, &directory.Token{
 		ID: t.ID, Organization: tx.organizationID, Hash: t.Hash, Kind: t.Kind, Client: t.Client, Name: t.Name, Hint: t.Hint,
@@ -106,17 +106,17 @@ func addToken(tx *applying, o *state.Organization, t *command.NewToken) {
 	})
 }
 
-func revokeToken(tx *applying, o *state.Organization, p *command.RevokeToken) (command.Result, *directory.Error) {
+func revokeToken(tx *txn, o *state.Organization, p *command.RevokeToken) (command.Result, *directory.Error) {
 	token, ok := o.Token(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no token %q", p.ID)
 	}
 	state.Tokens.Delete(o, token)
-	tx.tell("token.revoked", string(p.ID), "")
-	return tx.changed(token.Created), nil
+	tx.audit("token.revoked", string(p.ID), "")
+	return tx.changedResult(token.Created), nil
 }
 
-func touchTokens(tx *applying, p *command.TouchTokens) (command.Result, *directory.Error) {
+func touchTokens(tx *txn, p *command.TouchTokens) (command.Result, *directory.Error) {
 	if len(p.Uses) > command.MaxTokenUses {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses at once", command.MaxTokenUses)
 	}
@@ -133,7 +133,7 @@ func touchTokens(tx *applying, p *command.TouchTokens) (command.Result, *directo
 }
 
 // touchToken notes one use and reports whether it was news. A service's clock may be ahead of the ledger's, a use may not.
-func touchToken(tx *applying, use *command.TokenUse) bool {
+func touchToken(tx *txn, use *command.TokenUse) bool {
 	o, ok := tx.state.Organization(use.Organization)
 	if !ok {
 		return false

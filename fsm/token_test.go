@@ -8,24 +8,24 @@ import (
 	"domicile/fsm/directory"
 )
 
-// bearer makes a bearer token with this number's hash.
-func bearer(id directory.TokenID, n int) *command.CreateToken {
-	return &command.CreateToken{Tokens: []command.NewToken{{ID: id, Hash: number(n), Name: "n", Hint: "h"}}}
+// bearerTokenCommand makes a bearer token with this number's hash.
+func bearerTokenCommand(id directory.TokenID, n int) *command.CreateToken {
+	return &command.CreateToken{Tokens: []command.NewToken{{ID: id, Hash: testHash(n), Name: "n", Hint: "h"}}}
 }
 
-// grant makes an access token and its refresh token, of client "client".
-func grant(n int) *command.CreateToken {
+// tokenPairCommand makes an access token and its refresh token, of client "client".
+func tokenPairCommand(n int) *command.CreateToken {
 	id := func(prefix string) directory.TokenID { return directory.TokenID(fmt.Sprintf("%s-%d", prefix, n)) }
 	return &command.CreateToken{Tokens: []command.NewToken{
-		{ID: id("access"), Hash: number(2 * n), Kind: directory.TokenAccess, Client: "client"},
-		{ID: id("refresh"), Hash: number(2*n + 1), Kind: directory.TokenRefresh, Client: "client"},
+		{ID: id("access"), Hash: testHash(2 * n), Kind: directory.TokenAccess, Client: "client"},
+		{ID: id("refresh"), Hash: testHash(2*n + 1), Kind: directory.TokenRefresh, Client: "client"},
 	}}
 }
 
-// withSCIMClient makes acme with an OAuth client.
-func withSCIMClient(t *testing.T) *ledger {
-	l := newLedger(t).acme(0)
-	l.do("acme", &command.CreateSCIMClient{ID: "client", Name: "Okta", SecretHash: number(9)})
+// newSCIMClientLedger makes acme with an OAuth client.
+func newSCIMClientLedger(t *testing.T) *ledger {
+	l := newLedger(t).withAcme(0)
+	l.do("acme", &command.CreateSCIMClient{ID: "client", Name: "Okta", SecretHash: testHash(9)})
 	return l
 }
 
@@ -45,29 +45,31 @@ func (l *ledger) check() {
 }
 
 func TestTokens(t *testing.T) {
-	l := newLedger(t).acme(0)
-	l.do("acme", bearer("a", 1))
-	l.refuse("acme", bearer("b", 1), directory.KindConflict)
-	l.refuse("acme", bearer("a", 2), directory.KindConflict)
-	l.refuse("nowhere", bearer("b", 2), directory.KindNotFound)
-	if _, ok := l.fsm.View().TokenByHash(number(1)); !ok {
+	l := newLedger(t).withAcme(0)
+	l.do("acme", bearerTokenCommand("a", 1))
+	l.mustReject("acme", bearerTokenCommand("b", 1), directory.KindConflict)
+	l.mustReject("acme", bearerTokenCommand("a", 2), directory.KindConflict)
+	l.mustReject("nowhere", bearerTokenCommand("b", 2), directory.KindNotFound)
+	if _, ok := l.fsm.View().TokenByHash(testHash(1)); !ok {
 		t.Fatal("the token is not there")
 	}
 	l.do("acme", &command.RevokeToken{ID: "a"})
-	if _, ok := l.fsm.View().TokenByHash(number(1)); ok {
+	if _, ok := l.fsm.View().TokenByHash(testHash(1)); ok {
 		t.Error("the revoked token is still there")
 	}
-	l.refuse("acme", &command.RevokeToken{ID: "a"}, directory.KindNotFound)
+	l.mustReject("acme", &command.RevokeToken{ID: "a"}, directory.KindNotFound)
 }
 
-func TestCreateToken_together(t *testing.T) {
+func TestCreateToken_rejectsInvalidCombinations(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*command.CreateToken)
 		want   directory.Kind
 	}{
-		"none":             {func(p *command.CreateToken) { p.Tokens = nil }, directory.KindInvalid},
-		"three":            {func(p *command.CreateToken) { p.Tokens = append(p.Tokens, bearer("a", 1).Tokens[0]) }, directory.KindInvalid},
-		"bearers":          {func(p *command.CreateToken) { p.Tokens = append(bearer("a", 1).Tokens, bearer("b", 2).Tokens...) }, directory.KindInvalid},
+		"none":  {func(p *command.CreateToken) { p.Tokens = nil }, directory.KindInvalid},
+		"three": {func(p *command.CreateToken) { p.Tokens = append(p.Tokens, bearerTokenCommand("a", 1).Tokens[0]) }, directory.KindInvalid},
+		"bearers": {func(p *command.CreateToken) {
+			p.Tokens = append(bearerTokenCommand("a", 1).Tokens, bearerTokenCommand("b", 2).Tokens...)
+		}, directory.KindInvalid},
 		"refresh first":    {func(p *command.CreateToken) { p.Tokens[0], p.Tokens[1] = p.Tokens[1], p.Tokens[0] }, directory.KindInvalid},
 		"unknown kind":     {func(p *command.CreateToken) { p.Tokens[1].Kind = 3 }, directory.KindInvalid},
 		"two clients":      {func(p *command.CreateToken) { p.Tokens[1].Client = "other" }, directory.KindInvalid},
@@ -78,59 +80,59 @@ func TestCreateToken_together(t *testing.T) {
 		"unknown client":   {func(p *command.CreateToken) { p.Tokens = p.Tokens[:1]; p.Tokens[0].Client = "other" }, directory.KindNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := withSCIMClient(t)
-			p := grant(1)
+			l := newSCIMClientLedger(t)
+			p := tokenPairCommand(1)
 			c.change(p)
-			l.refuse("acme", p, c.want)
+			l.mustReject("acme", p, c.want)
 			if len(l.tokens(directory.TokenAccess, "client")) != 0 {
 				t.Error("a refusal made a token")
 			}
-			l.do("acme", grant(1))
+			l.do("acme", tokenPairCommand(1))
 			l.check()
 		})
 	}
 }
 
 // What tokens are given for is used once, whatever used it, and only by success.
-func TestCreateToken_consumes(t *testing.T) {
-	l := withSCIMClient(t)
+func TestCreateToken_consumesCodeOnce(t *testing.T) {
+	l := newSCIMClientLedger(t)
 	l.do("acme", createUserCommand(0))
 	code := func(n int, transaction directory.Hash) *command.CreateToken {
-		p := grant(n)
+		p := tokenPairCommand(n)
 		p.Consume, p.ConsumeExpiry = transaction, l.now+1000
 		return p
 	}
-	taken := code(1, number(1))
+	taken := code(1, testHash(1))
 	taken.Tokens[0].Client, taken.Tokens[1].Client = "other", "other"
-	l.refuse("acme", taken, directory.KindNotFound)
-	late := code(1, number(1))
+	l.mustReject("acme", taken, directory.KindNotFound)
+	late := code(1, testHash(1))
 	late.ConsumeExpiry = l.now - 1
-	l.refuse("acme", late, directory.KindUnauthenticated)
-	l.do("acme", code(1, number(1)))
-	l.refuse("acme", code(2, number(1)), directory.KindReplayed)
-	sessionOf := l.signIn(0, 1) // its sign-in transaction is the same number
-	l.refuse("acme", sessionOf, directory.KindReplayed)
-	l.do("acme", l.signIn(0, 2))
-	l.refuse("acme", code(2, number(2)), directory.KindReplayed)
+	l.mustReject("acme", late, directory.KindUnauthenticated)
+	l.do("acme", code(1, testHash(1)))
+	l.mustReject("acme", code(2, testHash(1)), directory.KindReplayed)
+	replayedSignIn := l.signInCommand(0, 1) // its sign-in transaction is the same number
+	l.mustReject("acme", replayedSignIn, directory.KindReplayed)
+	l.do("acme", l.signInCommand(0, 2))
+	l.mustReject("acme", code(2, testHash(2)), directory.KindReplayed)
 	l.do("acme", code(2, directory.Hash{}))
 	l.do("acme", code(3, directory.Hash{}))
 	l.check()
 }
 
-func TestCreateToken_bounds(t *testing.T) {
-	l := withSCIMClient(t)
+func TestCreateToken_enforcesLimits(t *testing.T) {
+	l := newSCIMClientLedger(t)
 	for n := range directory.MaxTokens {
-		l.do("acme", bearer(directory.TokenID(fmt.Sprint("bearer-", n)), 1000+n))
+		l.do("acme", bearerTokenCommand(directory.TokenID(fmt.Sprint("bearer-", n)), 1000+n))
 	}
-	l.refuse("acme", bearer("one-more", 5000), directory.KindTooLarge)
+	l.mustReject("acme", bearerTokenCommand("one-more", 5000), directory.KindTooLarge)
 	for n := range directory.MaxSCIMClientTokens + 2 {
 		l.now++
-		l.do("acme", grant(n))
+		l.do("acme", tokenPairCommand(n))
 	}
 	for _, kind := range []directory.TokenKind{directory.TokenAccess, directory.TokenRefresh} {
-		held := l.tokens(kind, "client")
-		if len(held) != directory.MaxSCIMClientTokens {
-			t.Errorf("%d tokens of kind %d", len(held), kind)
+		stored := l.tokens(kind, "client")
+		if len(stored) != directory.MaxSCIMClientTokens {
+			t.Errorf("%d tokens of kind %d", len(stored), kind)
 		}
 	}
 	if _, ok := l.organization("acme").Token("access-1"); ok {
@@ -143,21 +145,21 @@ func TestCreateToken_bounds(t *testing.T) {
 }
 
 // An organization with one rotating token has one after any number of them, and room for it even at the bound.
-func TestCreateToken_single(t *testing.T) {
-	l := withSCIMClient(t)
+func TestCreateToken_singleTokenReplacesOthers(t *testing.T) {
+	l := newSCIMClientLedger(t)
 	for n := range directory.MaxTokens {
-		l.do("acme", bearer(directory.TokenID(fmt.Sprint("bearer-", n)), 1000+n))
+		l.do("acme", bearerTokenCommand(directory.TokenID(fmt.Sprint("bearer-", n)), 1000+n))
 	}
-	l.do("acme", grant(1))
+	l.do("acme", tokenPairCommand(1))
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", SingleToken: true}})
 	if n := len(l.tokens(directory.TokenBearer, "")); n != directory.MaxTokens {
 		t.Errorf("%d tokens before the first rotation", n)
 	}
 	for n := range 2 {
 		id := directory.TokenID(fmt.Sprint("rotated-", n))
-		l.do("acme", bearer(id, 5000+n))
-		if held := l.tokens(directory.TokenBearer, ""); len(held) != 1 || held[0] != id {
-			t.Errorf("after rotation %d: %v", n, held)
+		l.do("acme", bearerTokenCommand(id, 5000+n))
+		if stored := l.tokens(directory.TokenBearer, ""); len(stored) != 1 || stored[0] != id {
+			t.Errorf("after rotation %d: %v", n, stored)
 		}
 	}
 	if len(l.tokens(directory.TokenAccess, "client")) != 1 || len(l.tokens(directory.TokenRefresh, "client")) != 1 {
@@ -168,13 +170,13 @@ func TestCreateToken_single(t *testing.T) {
 
 // An expired token is found nowhere after the next entry, a bounded number of them per entry.
 func TestTokens_sweep(t *testing.T) {
-	l := newLedger(t).acme(0)
-	l.do("acme", bearer("forever", 9000))
+	l := newLedger(t).withAcme(0)
+	l.do("acme", bearerTokenCommand("forever", 9000))
 	for o := range 4 {
 		org := directory.OrganizationID(fmt.Sprint("org-", o))
 		l.do(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(org)}})
 		for n := range 80 {
-			p := bearer(directory.TokenID(fmt.Sprint("t", n)), 100*o+n)
+			p := bearerTokenCommand(directory.TokenID(fmt.Sprint("t", n)), 100*o+n)
 			p.Tokens[0].Expires = l.now + 5_000_000
 			l.do(org, p)
 		}
@@ -184,7 +186,7 @@ func TestTokens_sweep(t *testing.T) {
 		for o := range 4 {
 			d, _ := view.Organization(directory.OrganizationID(fmt.Sprint("org-", o)))
 			for n := range 80 {
-				if _, ok := view.TokenByHash(number(100*o + n)); ok {
+				if _, ok := view.TokenByHash(testHash(100*o + n)); ok {
 					byHash++
 				}
 				if _, ok := d.Token(directory.TokenID(fmt.Sprint("t", n))); ok {
@@ -205,18 +207,18 @@ func TestTokens_sweep(t *testing.T) {
 		}
 		l.check()
 	}
-	if _, ok := l.fsm.View().TokenByHash(number(9000)); !ok {
+	if _, ok := l.fsm.View().TokenByHash(testHash(9000)); !ok {
 		t.Error("a token without end is gone")
 	}
 }
 
 func TestTouchTokens(t *testing.T) {
-	l := newLedger(t).acme(0)
+	l := newLedger(t).withAcme(0)
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
-	expiring := bearer("a", 1)
+	expiring := bearerTokenCommand("a", 1)
 	expiring.Tokens[0].Expires = l.now + 9_000_000
 	l.do("acme", expiring)
-	l.do("other", bearer("a", 2))
+	l.do("other", bearerTokenCommand("a", 2))
 	touch := func(uses ...command.TokenUse) command.Result {
 		t.Helper()
 		return l.do("", &command.TouchTokens{Uses: uses})
@@ -247,22 +249,22 @@ func TestTouchTokens(t *testing.T) {
 		t.Error("an older use is news")
 	}
 	want("acme", l.now-5, "192.0.2.1")
-	l.refuse("", &command.TouchTokens{Uses: make([]command.TokenUse, command.MaxTokenUses+1)}, directory.KindTooLarge)
+	l.mustReject("", &command.TouchTokens{Uses: make([]command.TokenUse, command.MaxTokenUses+1)}, directory.KindTooLarge)
 	long := command.TokenUse{Organization: "acme", ID: "a", At: l.now, IP: string(make([]byte, 65))}
-	l.refuse("", &command.TouchTokens{Uses: []command.TokenUse{long}}, directory.KindInvalid)
+	l.mustReject("", &command.TouchTokens{Uses: []command.TokenUse{long}}, directory.KindInvalid)
 	want("acme", l.now-5, "192.0.2.1")
 	l.now += 9_000_000
 	touch(command.TokenUse{Organization: "acme", ID: "a", At: l.now, IP: "192.0.2.1"})
-	if _, ok := l.fsm.View().TokenByHash(number(1)); ok {
+	if _, ok := l.fsm.View().TokenByHash(testHash(1)); ok {
 		t.Error("a touched token outlives its end")
 	}
 	l.check()
 }
 
 // The most uses of one command, each at its longest, fit into an entry.
-func TestTouchTokens_fits(t *testing.T) {
+func TestTouchTokens_largestCommandFitsInEntry(t *testing.T) {
 	use := command.TokenUse{
-		Organization: "2819c223-7f76-453a-919d-413861904646", ID: "2819c223-7f76-453a-919d-413861904646", At: dawn,
+		Organization: "2819c223-7f76-453a-919d-413861904646", ID: "2819c223-7f76-453a-919d-413861904646", At: testEpoch,
 		IP: "2001:0db8:85a3:0000:0000:8a2e:0370:7334%en0",
 	}
 	p := new(command.TouchTokens)
@@ -276,9 +278,9 @@ func TestTouchTokens_fits(t *testing.T) {
 }
 
 // A view that was published keeps what it held while tokens come and go.
-func TestTokens_viewsStay(t *testing.T) {
-	l := withSCIMClient(t)
-	l.do("acme", grant(1))
+func TestTokens_publishedViewIsImmutable(t *testing.T) {
+	l := newSCIMClientLedger(t)
+	l.do("acme", tokenPairCommand(1))
 	view := l.fsm.View()
 	digest := view.Digest()
 	l.do("", &command.TouchTokens{Uses: []command.TokenUse{{Organization: "acme", ID: "access-1", At: l.now, IP: "::1"}}})

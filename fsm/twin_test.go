@@ -18,11 +18,11 @@ type history struct {
 	results [][]command.Result
 }
 
-func record(t *testing.T, seed uint64, length int) history {
+func recordHistory(t *testing.T, seed uint64, length int) history {
 	t.Helper()
 	var h history
-	f, w := newFSM(t), newWorld(seed)
-	w.connects = seed >= 5 && seed < 8
+	f, w := newFSM(t), newGenerator(seed)
+	w.favorConnections = seed >= 5 && seed < 8
 	for i := range length {
 		if seed >= 8 && i == length/5 { // what was there before is handed over
 			w.level = []uint64{command.FourthLevel, command.FifthLevel, command.MaxLevel}[seed%3]
@@ -43,30 +43,30 @@ func record(t *testing.T, seed uint64, length int) history {
 func TestTwins(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			h := record(t, seed, 250)
-			t.Run("one by one", func(t *testing.T) { h.follow(t, 1, 0, seed) })
-			t.Run("batches", func(t *testing.T) { h.follow(t, 20, 0, seed) })
-			t.Run("restores", func(t *testing.T) { h.follow(t, 4, 5, seed) })
+			h := recordHistory(t, seed, 250)
+			t.Run("one by one", func(t *testing.T) { h.replay(t, 1, 0, seed) })
+			t.Run("batches", func(t *testing.T) { h.replay(t, 20, 0, seed) })
+			t.Run("restores", func(t *testing.T) { h.replay(t, 4, 5, seed) })
 		})
 	}
 }
 
-// follow applies the history to a new FSM in batches of up to batch entries and restores about every restores-th batch into
+// replay applies the history to a new FSM in batches of up to batch entries and restores about every restores-th batch into
 // yet another FSM.
-func (h history) follow(t *testing.T, batch, restores int, seed uint64) {
+func (h history) replay(t *testing.T, batch, restores int, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 2))
 	f := newFSM(t)
 	for done := 0; done < len(h.entries); {
 		n := min(1+r.IntN(batch), len(h.entries)-done)
-		for i, answer := range f.ApplyBatch(logs(uint64(done+1), h.entries[done:done+n]...)) {
-			applied := answer.(Applied)
+		for i, response := range f.ApplyBatch(toRaftLogs(uint64(done+1), h.entries[done:done+n]...)) {
+			applied := response.(Applied)
 			if applied.Err != nil || !sameResults(applied.Results, h.results[done+i]) {
 				t.Fatalf("entry %d: results %+v %v, its twin's %+v", done+i, applied.Results, applied.Err, h.results[done+i])
 			}
 		}
 		done += n
 		if restores > 0 && r.IntN(restores) == 0 {
-			f = reborn(t, f)
+			f = cloneViaSnapshot(t, f)
 		}
 		if f.View().Digest() != h.digests[done-1] {
 			t.Fatalf("digest differs after entry %d", done-1)
@@ -79,8 +79,8 @@ func (h history) follow(t *testing.T, batch, restores int, seed uint64) {
 
 func sameResults(a, b []command.Result) bool { return reflect.DeepEqual(a, b) }
 
-// reborn takes a snapshot of f and restores it into a new FSM.
-func reborn(t testing.TB, f *FSM) *FSM {
+// cloneViaSnapshot takes a snapshot of f and restores it into a new FSM.
+func cloneViaSnapshot(t testing.TB, f *FSM) *FSM {
 	t.Helper()
 	next := newFSM(t)
 	if err := next.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, f)))); err != nil {
@@ -92,15 +92,15 @@ func reborn(t testing.TB, f *FSM) *FSM {
 	return next
 }
 
-// sink is a snapshot sink in memory.
-type sink struct {
+// memorySink is a snapshot sink in memory.
+type memorySink struct {
 	bytes.Buffer
-	closed, cancelled bool
+	closed, canceled bool
 }
 
-func (s *sink) ID() string    { return "snapshot" }
-func (s *sink) Close() error  { s.closed = true; return nil }
-func (s *sink) Cancel() error { s.cancelled = true; return nil }
+func (s *memorySink) ID() string    { return "snapshot" }
+func (s *memorySink) Close() error  { s.closed = true; return nil }
+func (s *memorySink) Cancel() error { s.canceled = true; return nil }
 
 func snapshotOf(t testing.TB, f *FSM) []byte {
 	t.Helper()
@@ -109,9 +109,9 @@ func snapshotOf(t testing.TB, f *FSM) []byte {
 		t.Fatal(err)
 	}
 	defer snapshot.Release()
-	var s sink
-	if err := snapshot.Persist(&s); err != nil || !s.closed || s.cancelled {
-		t.Fatalf("persist: %v, closed %v, cancelled %v", err, s.closed, s.cancelled)
+	var s memorySink
+	if err := snapshot.Persist(&s); err != nil || !s.closed || s.canceled {
+		t.Fatalf("persist: %v, closed %v, cancelled %v", err, s.closed, s.canceled)
 	}
 	return s.Bytes()
 }

@@ -7,9 +7,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// unverifiedAt reports whether a changed user's primary address is unverified. The mark belongs to the imported address, so it also
+// isEmailUnverified reports whether a changed user's primary address is unverified. The mark belongs to the imported address, so it also
 // returns when that address does, as in a restore.
-func unverifiedAt(o *state.Organization, old *directory.User, address string) bool {
+func isEmailUnverified(o *state.Organization, old *directory.User, address string) bool {
 	if address == old.Email() {
 		return old.EmailUnverified
 	}
@@ -17,8 +17,8 @@ func unverifiedAt(o *state.Organization, old *directory.User, address string) bo
 	return ok && address != "" && imported.UnverifiedEmail == address
 }
 
-// forgetUnverified removes the record of a user's unverified address.
-func forgetUnverified(o *state.Organization, id directory.ResourceID) {
+// clearUnverifiedEmail removes the record of a user's unverified address.
+func clearUnverifiedEmail(o *state.Organization, id directory.ResourceID) {
 	if imported, ok := o.Imported(id); ok && imported.UnverifiedEmail != "" {
 		next := *imported
 		next.UnverifiedEmail = ""
@@ -26,9 +26,9 @@ func forgetUnverified(o *state.Organization, id directory.ResourceID) {
 	}
 }
 
-// trustLinks is for a source that has verified the address after all: the accounts that came with it are the person's own.
-func trustLinks(o *state.Organization, id directory.ResourceID) {
-	forgetUnverified(o, id)
+// markLinksVerified is for a source that has verified the address after all: the accounts that came with it are the person's own.
+func markLinksVerified(o *state.Organization, id directory.ResourceID) {
+	clearUnverifiedEmail(o, id)
 	for _, link := range slices.Collect(o.LinksOf(id)) {
 		if link.Unverified {
 			next := *link
@@ -40,8 +40,8 @@ func trustLinks(o *state.Organization, id directory.ResourceID) {
 
 // dropUnverifiedLinks is for a user whom the real holder of the address takes over. The accounts that came with the unverified address may
 // be a stranger's, so their links and sessions end.
-func (tx *applying) dropUnverifiedLinks(o *state.Organization, user *directory.User) {
-	forgetUnverified(o, user.ID)
+func (tx *txn) dropUnverifiedLinks(o *state.Organization, user *directory.User) {
+	clearUnverifiedEmail(o, user.ID)
 	for _, link := range slices.Collect(o.LinksOf(user.ID)) {
 		if link.Unverified {
 			state.Links.Delete(o, link)
@@ -50,8 +50,8 @@ func (tx *applying) dropUnverifiedLinks(o *state.Organization, user *directory.U
 	}
 }
 
-// verifyByMailbox returns the user after a local sign-in, which only the holder of the mailbox can have set up.
-func (tx *applying) verifyByMailbox(o *state.Organization, user *directory.User) *directory.User {
+// verifyEmailOnLocalSignIn returns the user after a local sign-in, which only the holder of the mailbox can have set up.
+func (tx *txn) verifyEmailOnLocalSignIn(o *state.Organization, user *directory.User) *directory.User {
 	if !user.EmailUnverified {
 		return user
 	}

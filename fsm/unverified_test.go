@@ -10,24 +10,24 @@ import (
 	"domicile/fsm/wire"
 )
 
-// withUnverified returns a ledger in which user 1 was imported with an unverified address and a link, and has signed in through it. A
+// newUnverifiedLedger returns a ledger in which user 1 was imported with an unverified address and a link, and has signed in through it. A
 // second link did not come with the address.
-func withUnverified(t *testing.T) *ledger {
+func newUnverifiedLedger(t *testing.T) *ledger {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
-	l.acme(0)
+	l.withAcme(0)
 	l.do("acme", &command.PutConnection{
 		ID: "other", Issuer: "https://other.example", ClientID: "client", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
-	user := invited(1)
+	user := createInvitedUserCommand(1)
 	user.EmailUnverified = true
 	l.do("acme", &command.Import{Steps: []command.Payload{
 		user,
 		&command.PutLink{Connection: "connection", Subject: string(userID(1)), User: userID(1), Unverified: true},
 		&command.PutLink{Connection: "other", Subject: "own", User: userID(1)},
 	}})
-	l.do("acme", l.signIn(1, 1))
-	l.fsm = reborn(t, l.fsm)
+	l.do("acme", l.signInCommand(1, 1))
+	l.fsm = cloneViaSnapshot(t, l.fsm)
 	return l
 }
 
@@ -39,8 +39,8 @@ func (l *ledger) wantUnverified(unverified bool, links ...directory.ConnectionID
 	for link := range o.LinksOf(user.ID) {
 		got = append(got, link.Connection)
 	}
-	_, signedIn := l.fsm.View().Session(number(1))
-	if user.EmailUnverified != unverified || o.Record().Verifies(user) == unverified || !slices.Equal(got, links) || signedIn && len(links) < 2 {
+	_, signedIn := l.fsm.View().Session(testHash(1))
+	if user.EmailUnverified != unverified || o.Record().IsEmailVerified(user) == unverified || !slices.Equal(got, links) || signedIn && len(links) < 2 {
 		l.Errorf("unverified: %t, links: %q, signed in: %t; want %t and %q", user.EmailUnverified, got, signedIn, unverified, links)
 	}
 	if err := l.fsm.View().Check(); err != nil {
@@ -51,19 +51,19 @@ func (l *ledger) wantUnverified(unverified bool, links ...directory.ConnectionID
 func TestUnverified_takeoverDropsOnlyItsLinks(t *testing.T) {
 	for name, takeover := range map[string]func(*ledger) command.Payload{
 		"SCIM": func(*ledger) command.Payload {
-			return &command.ReplaceUser{ID: userID(1), UserFields: fields(1, true), Adopt: true}
+			return &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true), Adopt: true}
 		},
 		"conversion": func(*ledger) command.Payload {
 			return &command.ConvertUsers{IDs: []directory.ResourceID{userID(1)}, To: directory.SourceSCIM}
 		},
 		"a code by email": func(l *ledger) command.Payload {
-			signIn := l.local(2, fields(1, true).UserName)
+			signIn := l.localSignIn(2, testUserFields(1, true).UserName)
 			signIn.User = userID(1)
 			return signIn
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := withUnverified(t)
+			l := newUnverifiedLedger(t)
 			l.wantUnverified(true, "connection", "other")
 			l.do("acme", takeover(l))
 			l.wantUnverified(false, "other")
@@ -71,33 +71,33 @@ func TestUnverified_takeoverDropsOnlyItsLinks(t *testing.T) {
 	}
 }
 
-func TestUnverified_staysWithTheAddress(t *testing.T) {
-	l := withUnverified(t)
-	renamed := fields(1, true)
+func TestUnverified_flagFollowsTheAddress(t *testing.T) {
+	l := newUnverifiedLedger(t)
+	renamed := testUserFields(1, true)
 	renamed.DisplayName = "Another name"
 	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: renamed})
 	l.wantUnverified(true, "connection", "other")
-	l.do("acme", &command.MoveUser{ID: userID(1), UserFields: fields(2, true)})
+	l.do("acme", &command.MoveUser{ID: userID(1), UserFields: testUserFields(2, true)})
 	l.wantUnverified(false, "connection", "other")
-	l.do("acme", &command.MoveUser{ID: userID(1), UserFields: fields(1, true)})
+	l.do("acme", &command.MoveUser{ID: userID(1), UserFields: testUserFields(1, true)})
 	l.wantUnverified(true, "connection", "other")
 	l.do("acme", &command.DeleteUser{ID: userID(1)})
-	l.fsm = reborn(t, l.fsm)
+	l.fsm = cloneViaSnapshot(t, l.fsm)
 	l.do("acme", &command.RestoreUser{ID: userID(1)})
 	l.wantUnverified(true)
 }
 
-func TestUnverified_linksStayOnceTheSourceVerifies(t *testing.T) {
-	l := withUnverified(t)
-	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: fields(1, true), VerifyEmail: true})
-	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: fields(1, true), Adopt: true})
+func TestUnverified_linksRemainAfterVerification(t *testing.T) {
+	l := newUnverifiedLedger(t)
+	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true), VerifyEmail: true})
+	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true), Adopt: true})
 	l.wantUnverified(false, "connection", "other")
 }
 
-func TestUnverified_eventRowKeepsTheMark(t *testing.T) {
+func TestUnverified_eventRowPreservesFlag(t *testing.T) {
 	for _, unverified := range []bool{false, true} {
 		var w wire.Writer
-		format.EventRow(wire.Into(&w), &directory.EventRow{User: &directory.User{EmailUnverified: unverified}, Role: directory.RoleOwner})
+		format.EventRow(wire.ForWriter(&w), &directory.EventRow{User: &directory.User{EmailUnverified: unverified}, Role: directory.RoleOwner})
 		got := wire.Read(wire.NewReader(string(w.Bytes())), format.EventRow)
 		if got.User.EmailUnverified != unverified || got.Role != directory.RoleOwner {
 			t.Errorf("unverified %t: got %+v with %+v", unverified, got, got.User)

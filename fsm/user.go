@@ -9,59 +9,59 @@ import (
 	"domicile/fsm/state"
 )
 
-func createUser(tx *applying, o *state.Organization, p *command.CreateUser) (command.Result, *directory.Error) {
+func createUser(tx *txn, o *state.Organization, p *command.CreateUser) (command.Result, *directory.Error) {
 	if !p.Source.Valid() || p.Source == directory.SourceJIT && tx.state.Level() < command.SecondLevel {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "there is no source %d", p.Source)
 	}
-	if o.Taken(p.ID) {
+	if o.IDInUse(p.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "id %s is taken", p.ID)
 	}
-	if refusal := tx.importable(o, p); refusal != nil {
+	if refusal := tx.checkImportConflicts(o, p); refusal != nil {
 		return command.Result{}, refusal
 	}
-	yielding, refusal := tx.yielding(o, p)
+	replaced, refusal := tx.findReplacedUsers(o, p)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	if !slices.ContainsFunc(yielding, func(u *directory.User) bool { return u.UserNameKey == p.UserNameKey }) {
-		if refusal := userNameFree(o, &p.UserFields, p.ID); refusal != nil {
+	if !slices.ContainsFunc(replaced, func(u *directory.User) bool { return u.UserNameKey == p.UserNameKey }) {
+		if refusal := checkUserNameAvailable(o, &p.UserFields, p.ID); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
-	grants, refusal := tx.invitedTo(o, &p.Invitation)
+	grants, refusal := tx.invitationGrants(o, &p.Invitation)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	user := userRecord(tx, p.ID, &p.UserFields)
+	user := newUserRecord(tx, p.ID, &p.UserFields)
 	user.Source, user.Created = p.Source, tx.now
-	if refusal := tx.reserveRootAddress(o, nil, user); refusal != nil {
+	if refusal := tx.checkRootAddressReserved(o, nil, user); refusal != nil {
 		return command.Result{}, refusal
 	}
 	user.Number = o.NextNumber()
 	user.EmailUnverified = p.EmailUnverified
-	for _, old := range yielding {
-		tx.yield(o, old, user)
+	for _, old := range replaced {
+		tx.supersedeUser(o, old, user)
 	}
 	o.PutUser(nil, user)
 	for _, grant := range grants {
 		grant.User = user.Number
-		tx.give(o, grant)
+		tx.addGrant(o, grant)
 	}
 	if tx.importing {
-		tx.noteImported(o, user)
+		tx.recordImportedUser(o, user)
 	} else {
-		tx.invite(o, user, p.Expires)
+		tx.createInvitation(o, user, p.Expires)
 	}
 	tx.subject = userSubject(user, p.Attributes)
 	if user.Source == directory.SourceInvited && tx.state.Level() >= command.SecondLevel {
-		tx.message(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
 	}
-	tx.tellCreated(user, yielding)
-	return tx.changed(tx.now), nil
+	tx.auditUserCreated(user, replaced)
+	return tx.changedResult(tx.now), nil
 }
 
-// tellCreated leaves out whom the identity provider makes.
-func (tx *applying) tellCreated(user *directory.User, replaced []*directory.User) {
+// auditUserCreated leaves out whom the identity provider makes.
+func (tx *txn) auditUserCreated(user *directory.User, replaced []*directory.User) {
 	var ids []string
 	for _, old := range replaced {
 		ids = append(ids, string(old.ID))
@@ -77,95 +77,95 @@ func (tx *applying) tellCreated(user *directory.User, replaced []*directory.User
 	default:
 		return
 	}
-	tx.tell(event, string(user.ID), detail, between(tx, nil, user, userValues)...)
+	tx.audit(event, string(user.ID), detail, auditDiff(tx, nil, user, userValues)...)
 }
 
-func replaceUser(tx *applying, o *state.Organization, p *command.ReplaceUser) (command.Result, *directory.Error) {
+func replaceUser(tx *txn, o *state.Organization, p *command.ReplaceUser) (command.Result, *directory.Error) {
 	old, ok := o.User(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.ID)
 	}
-	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if p.UserNameKey != old.UserNameKey {
-		if refusal := userNameFree(o, &p.UserFields, p.ID); refusal != nil {
+		if refusal := checkUserNameAvailable(o, &p.UserFields, p.ID); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
-	next := userRecord(tx, p.ID, &p.UserFields)
+	next := newUserRecord(tx, p.ID, &p.UserFields)
 	next.Source = old.Source
-	if refusal := tx.reserveRootAddress(o, old, next); refusal != nil {
+	if refusal := tx.checkRootAddressReserved(o, old, next); refusal != nil {
 		return command.Result{}, refusal
 	}
-	adopted := p.Adopt && old.Source != directory.SourceRoot && tx.convert(o, []directory.ResourceID{p.ID}, directory.SourceSCIM) > 0
+	adopted := p.Adopt && old.Source != directory.SourceRoot && tx.changeUserSource(o, []directory.ResourceID{p.ID}, directory.SourceSCIM) > 0
 	if adopted {
 		old, _ = o.User(p.ID)
-		tx.tell("user.handed_over", string(p.ID), "", directory.AuditChange{Field: "source", New: "scim"})
+		tx.audit("user.handed_over", string(p.ID), "", directory.AuditChange{Field: "source", New: "scim"})
 	}
 	next.Source, next.Number, next.Created = old.Source, old.Number, old.Created
 	if p.VerifyEmail {
-		trustLinks(o, p.ID)
+		markLinksVerified(o, p.ID)
 	}
-	next.EmailUnverified = !p.VerifyEmail && unverifiedAt(o, old, next.Email())
+	next.EmailUnverified = !p.VerifyEmail && isEmailUnverified(o, old, next.Email())
 	if sameUser(old, next) && !adopted {
 		tx.subject = userSubject(old, p.Attributes)
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
 	o.PutUser(old, next)
-	tx.forgetName(o, old)
+	tx.releaseFormerNames(o, old)
 	tx.subject = userSubject(next, p.Attributes)
 	if old.Active && !next.Active {
 		tx.state.DeleteSessionsOf(o, old.Number, nil)
-		tx.endInvitations(o, old)
-		tx.lose(o, directory.Taking{Cause: directory.LossDeactivated}, directory.LostActivity, old)
+		tx.cancelInvitations(o, old)
+		tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeactivated}, directory.LostActiveStatus, old)
 	}
-	tx.tellByHand("user.changed", string(p.ID), "", between(tx, old, next, userValues)...)
-	return tx.changed(old.Created), nil
+	tx.auditManual("user.changed", string(p.ID), "", auditDiff(tx, old, next, userValues)...)
+	return tx.changedResult(old.Created), nil
 }
 
-func moveUser(tx *applying, o *state.Organization, p *command.MoveUser) (command.Result, *directory.Error) {
+func moveUser(tx *txn, o *state.Organization, p *command.MoveUser) (command.Result, *directory.Error) {
 	old, ok := o.User(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.ID)
 	}
-	if refusal := stale(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := tx.mayMove(o, old, &p.UserFields); refusal != nil {
+	if refusal := tx.validateEmailChange(o, old, &p.UserFields); refusal != nil {
 		return command.Result{}, refusal
 	}
-	next := userRecord(tx, p.ID, &p.UserFields)
+	next := newUserRecord(tx, p.ID, &p.UserFields)
 	next.Source, next.Number, next.Created, next.Active = old.Source, old.Number, old.Created, true
-	if refusal := tx.reserveRootAddress(o, old, next); refusal != nil {
+	if refusal := tx.checkRootAddressReserved(o, old, next); refusal != nil {
 		return command.Result{}, refusal
 	}
-	next.EmailUnverified = unverifiedAt(o, old, next.Email())
+	next.EmailUnverified = isEmailUnverified(o, old, next.Email())
 	o.PutUser(old, next)
-	tx.forgetName(o, old)
+	tx.releaseFormerNames(o, old)
 	tx.state.DeleteSessionsOf(o, old.Number, nil) // the address before may be a stranger's
-	if invitation, open := o.Invitation(p.ID); open {
-		again := *invitation
-		again.Sent = tx.now
-		state.Invitations.Put(o, &again)
+	if invitation, pending := o.Invitation(p.ID); pending {
+		resent := *invitation
+		resent.Sent = tx.now
+		state.Invitations.Put(o, &resent)
 	} else if old.Email() != "" {
-		tx.message(directory.Message{Kind: directory.MessageUserMoved, Subject: old.Email()})
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageUserEmailChanged, Subject: old.Email()})
 	}
 	if next.Source == directory.SourceInvited {
-		tx.message(directory.Message{Kind: directory.MessageSetup, Subject: next.UserNameKey})
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: next.UserNameKey})
 	}
 	tx.subject = userSubject(next, p.Attributes)
-	tx.tell("user.moved", string(p.ID), "", between(tx, old, next, userValues)...)
-	return tx.changed(old.Created), nil
+	tx.audit("user.moved", string(p.ID), "", auditDiff(tx, old, next, userValues)...)
+	return tx.changedResult(old.Created), nil
 }
 
-// mayMove refuses an address that is somebody else's, and one by which a person would come back whom the identity provider ended: an owner
+// validateEmailChange refuses an address that is somebody else's, and one by which a person would come back whom the identity provider ended: an owner
 // has to invite them.
-func (tx *applying) mayMove(o *state.Organization, user *directory.User, f *command.UserFields) *directory.Error {
+func (tx *txn) validateEmailChange(o *state.Organization, user *directory.User, f *command.UserFields) *directory.Error {
 	if user.Source == directory.SourceRoot || !user.Active {
 		return directory.Errorf(directory.KindConflict, "", "the address of the root user, and of people who are deactivated, cannot be changed here")
 	}
-	if len(f.Emails) != 1 || !isAddress(f.Emails[0]) {
+	if len(f.Emails) != 1 || !looksLikeEmail(f.Emails[0]) {
 		return directory.Errorf(directory.KindInvalid, "email", "this is not an e-mail address")
 	}
 	address := f.Emails[0]
@@ -177,52 +177,52 @@ func (tx *applying) mayMove(o *state.Organization, user *directory.User, f *comm
 	if taken {
 		return directory.Errorf(directory.KindConflict, "email", "this address is somebody's in the organization")
 	}
-	if what := tx.endedByProvider(o, address); what != "" {
-		return directory.Errorf(directory.KindConflict, "email", "the identity provider %s somebody with this address lately: invite them instead", what)
+	if action := tx.recentDeprovisioning(o, address); action != "" {
+		return directory.Errorf(directory.KindConflict, "email", "the identity provider %s somebody with this address lately: invite them instead", action)
 	}
-	return userNameFree(o, f, user.ID)
+	return checkUserNameAvailable(o, f, user.ID)
 }
 
-func deleteUser(tx *applying, o *state.Organization, p *command.DeleteUser) (command.Result, *directory.Error) {
+func deleteUser(tx *txn, o *state.Organization, p *command.DeleteUser) (command.Result, *directory.Error) {
 	user, ok := o.User(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no user %q", p.ID)
 	}
-	if refusal := stale(p.ExpectVersion, user.Version); refusal != nil {
+	if refusal := checkVersion(p.ExpectVersion, user.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if user.Source == directory.SourceRoot && tx.state.Level() >= command.SecondLevel {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "", "the root user cannot be deleted")
 	}
-	tx.remove(o, user, p.Erase)
-	tx.lose(o, directory.Taking{Cause: directory.LossDeleted}, directory.LostAccount, user)
+	tx.removeUser(o, user, p.Erase)
+	tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeleted}, directory.LostAccount, user)
 	if !p.KeepInvitations {
-		tx.endInvitations(o, user)
+		tx.cancelInvitations(o, user)
 	}
 	tx.subject = userSubject(user, "")
 	if p.Erase {
-		tx.tellByHand("user.erased", string(p.ID), "")
+		tx.auditManual("user.erased", string(p.ID), "")
 	} else {
-		tx.tellByHand("user.deleted", string(p.ID), "", between(tx, user, nil, userValues)...)
+		tx.auditManual("user.deleted", string(p.ID), "", auditDiff(tx, user, nil, userValues)...)
 	}
-	return tx.changed(user.Created), nil
+	return tx.changedResult(user.Created), nil
 }
 
-// remove deletes a user, who may be restored unless all is erased.
-func (tx *applying) remove(o *state.Organization, user *directory.User, erase bool) {
+// removeUser deletes a user, who may be restored unless all is erased.
+func (tx *txn) removeUser(o *state.Organization, user *directory.User, erase bool) {
 	groups := slices.Collect(o.GroupsOf(user.Number))
 	touchGroupsOf(tx, o, user.Number)
 	tx.state.DeleteUser(o, user)
-	tx.forgetName(o, user)
+	tx.releaseFormerNames(o, user)
 	if erase {
-		tx.state.Forget(o, user)
+		tx.state.EraseUser(o, user)
 	} else {
-		keepDeleted(tx, o, user, groups)
+		retainDeletedUser(tx, o, user, groups)
 	}
 }
 
 // touchGroupsOf gives every group that holds a member a new version, because it loses that member, or shows it to others.
-func touchGroupsOf(tx *applying, o *state.Organization, member directory.Number) {
+func touchGroupsOf(tx *txn, o *state.Organization, member directory.Number) {
 	for _, number := range slices.Collect(o.GroupsOf(member)) {
 		if group, ok := o.GroupByNumber(number); ok {
 			touchGroup(tx, o, group)
@@ -230,19 +230,19 @@ func touchGroupsOf(tx *applying, o *state.Organization, member directory.Number)
 	}
 }
 
-func userNameFree(o *state.Organization, f *command.UserFields, id directory.ResourceID) *directory.Error {
+func checkUserNameAvailable(o *state.Organization, f *command.UserFields, id directory.ResourceID) *directory.Error {
 	if holder, taken := o.UserByName(f.UserNameKey); taken && holder.ID != id {
 		return directory.Errorf(directory.KindConflict, "userName", "userName %q is taken by user %s", f.UserName, holder.ID)
 	}
 	return nil
 }
 
-func userRecord(tx *applying, id directory.ResourceID, f *command.UserFields) *directory.User {
+func newUserRecord(tx *txn, id directory.ResourceID, f *command.UserFields) *directory.User {
 	user := &directory.User{
 		ID: id, Active: f.Active, UserName: f.UserName, UserNameKey: f.UserNameKey, ExternalID: f.ExternalID,
 		DisplayName: f.DisplayName, Emails: f.Emails, Modified: tx.now, Version: tx.seq,
 	}
-	user.Keep(f.Attributes)
+	user.SetDocument(f.Attributes)
 	return user
 }
 

@@ -11,44 +11,44 @@ import (
 // Readers walk published views while the writer writes: run with -race. A view's snapshot, taken while the writer is far
 // ahead, is the one taken at once.
 func TestView_immutable(t *testing.T) {
-	type moment struct {
+	type published struct {
 		view   *state.View
 		digest [32]byte
 	}
-	moments := make(chan moment, 64)
+	views := make(chan published, 64)
 	var readers sync.WaitGroup
 	for range 2 {
 		readers.Go(func() {
-			for m := range moments {
-				walk(m.view)
+			for m := range views {
+				walkView(m.view)
 				if err := m.view.Check(); err != nil || m.view.Digest() != m.digest {
 					t.Errorf("a view changed after it was published (%v)", err)
 				}
 			}
 		})
 	}
-	f, w := newFSM(t), newWorld(7)
-	var kept []moment
+	f, w := newFSM(t), newGenerator(7)
+	var sampled []published
 	for i := range 400 {
 		data, _ := w.entry(f.View())
 		apply(t, f, uint64(i+1), data)
-		m := moment{f.View(), f.View().Digest()}
-		moments <- m
+		m := published{f.View(), f.View().Digest()}
+		views <- m
 		if i%40 == 0 {
-			kept = append(kept, m)
+			sampled = append(sampled, m)
 		}
 	}
-	close(moments)
+	close(views)
 	readers.Wait()
-	for _, m := range kept {
+	for _, m := range sampled {
 		if err := m.view.Check(); err != nil || m.view.Digest() != m.digest {
 			t.Errorf("the view of seq %d changed (%v)", m.view.Seq(), err)
 		}
 	}
 }
 
-// walk reads everything that a view offers and returns how much it saw.
-func walk(v *state.View) int {
+// walkView reads everything that a view offers and returns how much it saw.
+func walkView(v *state.View) int {
 	seen := 0
 	for o := range v.Organizations() {
 		for u := range o.AllUsers() {
@@ -72,8 +72,8 @@ func walk(v *state.View) int {
 }
 
 // A snapshot that raft persists later is of the moment when it was asked for.
-func TestSnapshot_isOfItsMoment(t *testing.T) {
-	l := newLedger(t).acme(5)
+func TestSnapshot_excludesLaterWrites(t *testing.T) {
+	l := newLedger(t).withAcme(5)
 	want := snapshotOf(t, l.fsm)
 	snapshot, err := l.fsm.Snapshot()
 	if err != nil {
@@ -81,9 +81,9 @@ func TestSnapshot_isOfItsMoment(t *testing.T) {
 	}
 	for i := range 50 {
 		l.do("acme", createUserCommand(100+i))
-		l.do("acme", l.signIn(0, i))
+		l.do("acme", l.signInCommand(0, i))
 	}
-	var s sink
+	var s memorySink
 	if err := snapshot.Persist(&s); err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func putWebhook(tx *applying, p *command.PutWebhook) (command.Result, *directory.Error) {
+func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Error) {
 	next := &directory.Webhook{
 		ID: p.ID, Organization: tx.organizationID, WebhookFields: p.WebhookFields, Secret: p.Secret, Previous: p.Previous,
 		Actor: tx.actor, Created: tx.now, Modified: tx.now, Version: tx.seq,
@@ -23,18 +23,18 @@ func putWebhook(tx *applying, p *command.PutWebhook) (command.Result, *directory
 	if !ok && next.Organization != "" {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no organization %q", next.Organization)
 	}
-	old, had := tx.state.Webhook(next.Organization, p.ID)
+	old, exists := tx.state.Webhook(next.Organization, p.ID)
 	switch {
-	case !had && p.ExpectVersion != 0:
+	case !exists && p.ExpectVersion != 0:
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no webhook %q", p.ID)
-	case had && old.Version != p.ExpectVersion:
+	case exists && old.Version != p.ExpectVersion:
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", old.Version, p.ExpectVersion)
-	case had:
+	case exists:
 		next.Actor, next.Created, next.WebhookProgress = old.Actor, old.Created, old.WebhookProgress
 		next.Resume = 0 // try at once, so that the caller sees whether the change works
 		if old.Gone != 0 && !next.Paused {
 			// The event that its receiver did not want has its whole time again, and people hear of new trouble.
-			next.Gone, next.Failing, next.Told = 0, 0, false
+			next.Gone, next.Failing, next.Notified = 0, 0, false
 		}
 	case len(slices.Collect(tx.state.WebhooksOf(next.Organization))) >= directory.MaxWebhooks:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "there are %d already; delete one first", directory.MaxWebhooks)
@@ -44,43 +44,43 @@ func putWebhook(tx *applying, p *command.PutWebhook) (command.Result, *directory
 		next.Cursor = tx.state.EventsBefore(0)
 	}
 	if p.Moves {
-		next.WebhookProgress = next.After(p.From, 0, nil)
+		next.WebhookProgress = next.WithAttempts(p.From, 0, nil)
 	}
 	state.Webhooks.Put(tx.state, next)
-	tx.tell("webhook.changed", string(p.ID), next.Name, between(tx, old, next, webhookValues)...)
-	return tx.changed(next.Created), nil
+	tx.audit("webhook.changed", string(p.ID), next.Name, auditDiff(tx, old, next, webhookValues)...)
+	return tx.changedResult(next.Created), nil
 }
 
-func deleteWebhook(tx *applying, p *command.DeleteWebhook) (command.Result, *directory.Error) {
+func deleteWebhook(tx *txn, p *command.DeleteWebhook) (command.Result, *directory.Error) {
 	webhook, ok := tx.state.Webhook(tx.organizationID, p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "there is no webhook %q", p.ID)
 	}
 	state.Webhooks.Delete(tx.state, webhook)
-	tx.tell("webhook.deleted", string(p.ID), webhook.Name, between(tx, webhook, nil, webhookValues)...)
-	return tx.changed(webhook.Created), nil
+	tx.audit("webhook.deleted", string(p.ID), webhook.Name, auditDiff(tx, webhook, nil, webhookValues)...)
+	return tx.changedResult(webhook.Created), nil
 }
 
 // ackWebhook notes a webhook's progress. It mails once if the same event is refused for a long time, or if the receiver is gone and it pauses.
-func ackWebhook(tx *applying, p *command.AckWebhook) (command.Result, *directory.Error) {
+func ackWebhook(tx *txn, p *command.AckWebhook) (command.Result, *directory.Error) {
 	old, ok := tx.state.Webhook(tx.organizationID, p.ID)
 	if !ok || old.Cursor != p.Before {
 		return command.Result{}, nil
 	}
 	if move := tx.state.Move(tx.organizationID); move.State == directory.MoveLeft && p.Cursor == move.Event().EventPosition {
 		state.Webhooks.Delete(tx.state, old) // it stayed for this event
-		return tx.changed(old.Created), nil
+		return tx.changedResult(old.Created), nil
 	}
 	next := *old
-	next.WebhookProgress = old.After(p.Cursor, p.Failing, p.Tries)
+	next.WebhookProgress = old.WithAttempts(p.Cursor, p.Failing, p.Tries)
 	next.Resume = p.Resume
-	if tx.state.Level() >= command.SixthLevel && !next.Paused && slices.ContainsFunc(p.Tries, func(d directory.Delivery) bool { return d.Stops() }) {
-		next.Paused, next.Gone, next.Told, next.Modified, next.Version = true, tx.now, true, tx.now, tx.seq
-		tx.message(directory.Message{Kind: directory.MessageWebhook, Subject: string(next.ID), Detail: directory.DetailGone})
+	if tx.state.Level() >= command.SixthLevel && !next.Paused && slices.ContainsFunc(p.Tries, func(d directory.Delivery) bool { return d.IsGone() }) {
+		next.Paused, next.Gone, next.Notified, next.Modified, next.Version = true, tx.now, true, tx.now, tx.seq
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageWebhook, Subject: string(next.ID), Detail: directory.DetailGone})
 	}
-	if next.Failing != 0 && !next.Told && tx.now >= next.Failing+directory.WebhookAlarm {
-		next.Told = true
-		tx.message(directory.Message{Kind: directory.MessageWebhook, Subject: string(next.ID)})
+	if next.Failing != 0 && !next.Notified && tx.now >= next.Failing+directory.WebhookAlertDelay {
+		next.Notified = true
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageWebhook, Subject: string(next.ID)})
 	}
 	state.Webhooks.Put(tx.state, &next)
 	return command.Result{Version: next.Version, Changed: true, Created: next.Created, Modified: next.Modified}, nil

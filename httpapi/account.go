@@ -19,113 +19,113 @@ const pathAccount = "/account"
 
 // accountRoutes are the page where people see to their own sessions and telephone number; keys have theirs.
 func (a *server) accountRoutes() []route {
-	few := func(next handler) handler { return a.throttled(limit.Code, next) }
+	throttle := func(next handler) handler { return a.withThrottle(limit.Code, next) }
 	return []route{
-		{http.MethodGet, pathAccount, classSignIn, a.account, nil},
-		{http.MethodPost, pathAccount, classSignIn, few(a.changeAccount), nil},
+		{http.MethodGet, pathAccount, classSignIn, a.getAccount, nil},
+		{http.MethodPost, pathAccount, classSignIn, throttle(a.postAccount), nil},
 	}
 }
 
-// account answers GET /account.
-func (a *server) account(c *gin.Context) error {
-	who, err := a.who(c)
+// getAccount answers GET /account.
+func (a *server) getAccount(c *gin.Context) error {
+	principal, err := a.currentUser(c)
 	switch directory.KindOf(err) {
 	case 0:
-		said, _ := a.takeSaid(c)
-		return a.showAccount(c, who, http.StatusOK, said, false)
+		notice, _ := a.popFlash(c)
+		return a.renderAccount(c, principal, http.StatusOK, notice, false)
 	case directory.KindUnauthenticated:
-		return redirect(c, toward(pathLogin, pathAccount))
+		return redirect(c, withReturnTo(pathLogin, pathAccount))
 	default:
-		return a.unavailable(c, true)
+		return a.renderUnavailable(c, true)
 	}
 }
 
-// showAccount shows what belongs to the person; sent says that a code is on its way to the telephone.
-func (a *server) showAccount(c *gin.Context, who oidc.Who, status int, notice string, sent bool) error {
-	sessions, err := a.SignIn.Sessions(c.Request.Context(), who)
+// renderAccount shows what belongs to the person; sent says that a code is on its way to the telephone.
+func (a *server) renderAccount(c *gin.Context, principal oidc.Principal, status int, notice string, codeSent bool) error {
+	sessions, err := a.SignIn.Sessions(c.Request.Context(), principal)
 	if err != nil {
 		return err
 	}
-	page := ui.Account{Frame: a.frame("Your account"), Keys: a.Local != nil && who.Kind == directory.SessionLocal, Notice: notice, Sent: sent}
+	page := ui.Account{Frame: a.frame("Your account"), Keys: a.Local != nil && principal.Kind == directory.SessionLocal, Notice: notice, Sent: codeSent}
 	page.Self = pathAccount
 	for _, s := range slices.Backward(sessions) {
 		page.Sessions = append(page.Sessions, ui.Session{
-			ID: string(s.ID), Browser: s.Agent, Address: s.Address, Created: s.Created.UTC(), Seen: s.Seen.UTCOrNil(), Current: s.ID == who.Session.ID,
+			ID: string(s.ID), Browser: s.Agent, Address: s.Address, Created: s.Created.UTC(), Seen: s.Seen.UTCOrNil(), Current: s.ID == principal.Session.ID,
 		})
 	}
 	if a.Phone != nil {
-		at, err := atPerson(who, nil)
+		call, err := newPhoneCall(principal, nil)
 		if err != nil {
 			return err
 		}
-		number, err := a.Phone.Get(c.Request.Context(), at)
+		number, err := a.Phone.Get(c.Request.Context(), call)
 		if err != nil {
 			return err
 		}
 		page.Phone = &ui.Phone{Number: number.Number, Confirmed: number.Confirmed, Own: number.Own, MayChange: number.MayChange}
 	}
-	return a.show(c, status, page)
+	return a.render(c, status, page)
 }
 
-// changeAccount answers POST /account: what the pressed button says.
-func (a *server) changeAccount(c *gin.Context) error {
-	said, answered, err := a.form(c)
-	if answered {
+// postAccount answers POST /account: what the pressed button says.
+func (a *server) postAccount(c *gin.Context) error {
+	formValue, handled, err := a.parseForm(c)
+	if handled {
 		return err
 	}
-	who, err := a.who(c)
+	principal, err := a.currentUser(c)
 	if directory.KindOf(err) == directory.KindUnauthenticated {
-		return redirect(c, toward(pathLogin, pathAccount))
+		return redirect(c, withReturnTo(pathLogin, pathAccount))
 	} else if err != nil {
-		return a.unavailable(c, false)
+		return a.renderUnavailable(c, false)
 	}
-	text, err := a.doForPerson(c, who, said)
-	refused, isRefused := errors.AsType[*directory.Error](err)
+	text, err := a.runAccountAction(c, principal, formValue)
+	dirErr, ok := errors.AsType[*directory.Error](err)
 	switch {
-	case isRefused && slices.Contains(mendable, refused.Kind):
-		return a.showAccount(c, who, refusalOf(err).status, ui.Sentence(a.language(c).Translate(refused.Message())), said("do") == "confirm")
+	case ok && slices.Contains(correctableKinds, dirErr.Kind):
+		return a.renderAccount(c, principal, toHTTPError(err).status, ui.ToSentence(a.language(c).Translate(dirErr.Message())), formValue("do") == "confirm")
 	case err != nil:
 		return err
-	case said("do") == "code":
-		return a.showAccount(c, who, http.StatusOK, text, true)
+	case formValue("do") == "code":
+		return a.renderAccount(c, principal, http.StatusOK, text, true)
 	}
-	a.leaveSaid(c, text)
+	a.setFlash(c, text)
 	return redirect(c, pathAccount)
 }
 
-func (a *server) doForPerson(c *gin.Context, who oidc.Who, said func(string) string) (done string, err error) {
+func (a *server) runAccountAction(c *gin.Context, principal oidc.Principal, formValue func(string) string) (notice string, err error) {
 	ctx := c.Request.Context()
-	at, err := atPerson(who, nil)
+	call, err := newPhoneCall(principal, nil)
 	if err != nil {
 		return "", err
 	}
-	switch said("do") {
+	switch formValue("do") {
 	case "end":
-		return "The session has ended.", a.SignIn.EndSession(ctx, who, directory.SessionID(said("session")))
+		return "The session has ended.", a.SignIn.EndSession(ctx, principal, directory.SessionID(formValue("session")))
 	case "end-others":
-		_, err := a.SignIn.EndOtherSessions(ctx, who)
+		_, err := a.SignIn.EndOtherSessions(ctx, principal)
 		return "All other sessions have ended.", err
 	}
 	if a.Phone == nil {
-		return "", unknownForm()
+		return "", unknownActionError()
 	}
-	switch said("do") {
+	switch formValue("do") {
 	case "phone":
-		_, err = a.Phone.Choose(ctx, at, api.PhoneChoice{Number: said("number")})
+		_, err = a.Phone.SetNumber(ctx, call, api.PhoneChoice{Number: formValue("number")})
 		return "Telephone number changed.", err
 	case "no-phone":
-		_, err = a.Phone.TakeBack(ctx, at)
+		_, err = a.Phone.ResetNumber(ctx, call)
 		return "Your number was removed.", err
 	case "code":
-		challenge, _, err := a.Phone.SendCode(ctx, at)
+		challenge, _, err := a.Phone.SendCode(ctx, call)
 		if err == nil {
-			a.setCookie(c, a.cookieName(phoneCookie), challenge, phone.CodeLife)
+			a.setCookie(c, a.cookieName(phoneCookie), challenge, phone.CodeTTL)
 		}
 		return "We sent a code to your telephone.", err
 	case "confirm":
-		_, err = a.Phone.Confirm(ctx, at, cookieValue(c.Request, a.cookieName(phoneCookie)), api.PhoneConfirmation{Code: said("code")})
+		_, err = a.Phone.Confirm(ctx, call, cookieValue(c.Request, a.cookieName(phoneCookie)), api.PhoneConfirmation{Code: formValue("code")})
 		return "Your number is confirmed.", err
 	default:
-		return "", unknownForm()
+		return "", unknownActionError()
 	}
 }

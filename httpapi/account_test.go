@@ -11,75 +11,75 @@ import (
 
 // TestBreakGlass_showsWhoSignedIn: it is the person whose address broke the glass, not the root user.
 func TestBreakGlass_showsWhoSignedIn(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	shows := func(name, email string) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	checkIdentity := func(name, email string) {
 		t.Helper()
-		who := o.must(http.StatusOK, ask{method: "GET", path: "/api/v1/session", session: e.breakGlass})["user"].(map[string]any)
-		if who["displayName"] != name || who["email"] != email {
-			t.Errorf("signed in as %v, want %s, %s", who, name, email)
+		user := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/session", session: e.breakGlass})["user"].(map[string]any)
+		if user["displayName"] != name || user["email"] != email {
+			t.Errorf("signed in as %v, want %s, %s", user, name, email)
 		}
 		for _, path := range []string{"/", "/logout"} {
-			page := o.do(ask{method: "GET", path: path, session: e.breakGlass})
+			page := o.do(adminRequest{method: "GET", path: path, session: e.breakGlass})
 			if page.status != http.StatusOK || !strings.Contains(page.body, name) || strings.Contains(page.body, "root@") {
 				t.Errorf("%s: %d\n%s", path, page.status, page.body)
 			}
 		}
 	}
-	shows("help@acme.example", "help@acme.example")
-	e.make("/users", `{"email":"help@acme.example","display_name":"Helen Help"}`)
-	shows("Helen Help", "help@acme.example")
+	checkIdentity("help@acme.example", "help@acme.example")
+	e.create("/users", `{"email":"help@acme.example","display_name":"Helen Help"}`)
+	checkIdentity("Helen Help", "help@acme.example")
 }
 
 // A break-glass session begins at the page that brings single sign-on back.
-func TestBreakGlass_repairs(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	if got := o.do(ask{method: "GET", path: "/", session: e.breakGlass}); got.status != http.StatusOK || !strings.Contains(got.body, "Replace secret") {
+func TestBreakGlass_canReplaceClientSecret(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	if got := o.do(adminRequest{method: "GET", path: "/", session: e.breakGlass}); got.status != http.StatusOK || !strings.Contains(got.body, "Replace secret") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
-	done := o.do(ask{
-		method: "POST", path: "/console/acme/sign-in", session: e.breakGlass, site: "same-origin", contentType: form,
-		body: url.Values{"do": {"replace-secret"}, "connection": {e.names["connection"]}, "client_secret": {"new"}}.Encode(),
+	done := o.do(adminRequest{
+		method: "POST", path: "/console/acme/sign-in", session: e.breakGlass, site: "same-origin", contentType: formContentType,
+		body: url.Values{"do": {"replace-secret"}, "connection": {e.params["connection"]}, "client_secret": {"new"}}.Encode(),
 	})
 	if done.status != http.StatusOK {
 		t.Fatalf("%d\n%s", done.status, done.body)
 	}
-	if rotated := o.must(http.StatusOK, ask{method: "GET", path: e.path + "/connections/" + e.names["connection"]}); rotated["rotating"] != true {
+	if rotated := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/connections/" + e.params["connection"]}); rotated["rotating"] != true {
 		t.Errorf("%v", rotated)
 	}
 }
 
 // People end their sessions and change their telephone number on a page of their own.
-func TestAccount(t *testing.T) {
-	s := callers(t, directory.PhonePolicy{MayChange: true})
-	b, elsewhere := s.world.browser(), s.world.browser()
-	s.world.signIn(elsewhere, buyer)
-	s.world.signIn(b, buyer)
-	at := s.world.server.URL + "/account"
-	does := func(status int, tells string, fields ...string) {
+func TestAccount_managesSessionsAndPhoneNumber(t *testing.T) {
+	s := newPhoneEnv(t, directory.PhonePolicy{MayChange: true})
+	b, otherBrowser := s.testEnv.browser(), s.testEnv.browser()
+	s.testEnv.signIn(otherBrowser, appUserEmail)
+	s.testEnv.signIn(b, appUserEmail)
+	accountURL := s.testEnv.server.URL + "/account"
+	submit := func(status int, wantText string, fields ...string) {
 		t.Helper()
 		form := url.Values{}
 		for i := 0; i < len(fields); i += 2 {
 			form.Set(fields[i], fields[i+1])
 		}
-		answer := s.world.do(b, http.MethodPost, at, form)
-		if answer.status == http.StatusSeeOther {
-			answer = s.world.get(b, at)
+		resp := s.testEnv.do(b, http.MethodPost, accountURL, form)
+		if resp.status == http.StatusSeeOther {
+			resp = s.testEnv.get(b, accountURL)
 		}
-		if answer.status != status || !strings.Contains(answer.body, tells) {
-			t.Errorf("%v: %d, want %d with %q\n%s", fields, answer.status, status, tells, answer.body)
+		if resp.status != status || !strings.Contains(resp.body, wantText) {
+			t.Errorf("%v: %d, want %d with %q\n%s", fields, resp.status, status, wantText, resp.body)
 		}
 	}
-	does(http.StatusOK, "All other sessions have ended.", "do", "end-others")
-	s.world.holds(elsewhere, false)
-	s.world.holds(b, true)
-	does(http.StatusBadRequest, `role="status"`, "do", "phone", "number", "<b>")
-	does(http.StatusOK, ownPhone[1:], "do", "phone", "number", "+44 20 7946 0958")
-	does(http.StatusOK, "Code that was sent", "do", "code")
-	does(http.StatusBadRequest, "Code that was sent", "do", "confirm", "code", "1")
-	does(http.StatusOK, "Your number is confirmed.", "do", "confirm", "code", s.telephones.messages[0].Code)
-	does(http.StatusOK, providedPhone[1:], "do", "no-phone")
-	does(http.StatusNotFound, `role="status"`, "do", "end", "session", "nothing")
-	does(http.StatusBadRequest, "does not support this action", "do", "nothing")
+	submit(http.StatusOK, "All other sessions have ended.", "do", "end-others")
+	s.testEnv.wantSignedIn(otherBrowser, false)
+	s.testEnv.wantSignedIn(b, true)
+	submit(http.StatusBadRequest, `role="status"`, "do", "phone", "number", "<b>")
+	submit(http.StatusOK, chosenPhone[1:], "do", "phone", "number", "+44 20 7946 0958")
+	submit(http.StatusOK, "Code that was sent", "do", "code")
+	submit(http.StatusBadRequest, "Code that was sent", "do", "confirm", "code", "1")
+	submit(http.StatusOK, "Your number is confirmed.", "do", "confirm", "code", s.phoneSender.messages[0].Code)
+	submit(http.StatusOK, idpPhone[1:], "do", "no-phone")
+	submit(http.StatusNotFound, `role="status"`, "do", "end", "session", "nothing")
+	submit(http.StatusBadRequest, "does not support this action", "do", "nothing")
 }

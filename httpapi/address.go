@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// forwarded is the header in which trusted proxies name the client, where the configuration names no other.
-const forwarded = "X-Forwarded-For"
+// defaultClientHeader is the header in which trusted proxies name the client, where the configuration names no other.
+const defaultClientHeader = "X-Forwarded-For"
 
-// bareAddresses writes the addresses of a header as all read them: in one line, which proxies may have added theirs to, and without the ports
+// normalizeClientHeader writes the addresses of a header as all read them: in one line, which proxies may have added theirs to, and without the ports
 // that some of them add.
-func bareAddresses(header http.Header, name string) {
+func normalizeClientHeader(header http.Header, name string) {
 	lines := header[name]
 	if len(lines) == 0 {
 		return
@@ -19,8 +19,8 @@ func bareAddresses(header http.Header, name string) {
 	addresses := strings.Split(strings.Join(lines, ","), ",")
 	for i, text := range addresses {
 		text = strings.Trim(text, " \t\"")
-		if at, err := netip.ParseAddrPort(text); err == nil {
-			text = at.Addr().String()
+		if addrPort, err := netip.ParseAddrPort(text); err == nil {
+			text = addrPort.Addr().String()
 		} else if inside, ok := strings.CutPrefix(text, "["); ok {
 			text = strings.TrimSuffix(inside, "]")
 		}

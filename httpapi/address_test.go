@@ -9,11 +9,11 @@ import (
 
 // What trusted proxies say of a client's address is read in each spelling that they have, and nothing else is believed: who asks too often is
 // told apart from all others, and nobody gets out of that by a header of their own.
-func TestField_surroundings09_clientAddress(t *testing.T) {
-	o := limitedOffice(t)
-	asking := func(header string) func(headers ...string) int {
+func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
+	o := newRateLimitedEnv(t)
+	newSender := func(header string) func(headers ...string) int {
 		o.parts.TrustedProxies, o.parts.ClientHeader = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, header
-		o.renew(1)
+		o.replaceNodes(1)
 		return func(headers ...string) int {
 			r := httptest.NewRequest(http.MethodGet, "/auth/start?rd=/", http.NoBody)
 			r.RemoteAddr = "127.0.0.1:9"
@@ -38,18 +38,18 @@ func TestField_surroundings09_clientAddress(t *testing.T) {
 		"a header of a cloud": {"x-azure-clientip", []string{"X-Azure-ClientIP", "203.0.113.7", forwarded, "198.51.100.1"}, []string{"X-Azure-ClientIP", "203.0.113.8"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ask := asking(c.header)
+			send := newSender(c.header)
 			tries := 1
-			for ; ask(c.same...) != http.StatusTooManyRequests && tries < 5000; tries++ {
+			for ; send(c.same...) != http.StatusTooManyRequests && tries < 5000; tries++ {
 			}
 			if tries == 5000 {
 				t.Fatal("nobody ever asks too often")
 			}
-			if status := ask(c.other...); status == http.StatusTooManyRequests {
+			if status := send(c.other...); status == http.StatusTooManyRequests {
 				t.Errorf("somebody else is answered %d", status)
 			}
-			spoilt := append([]string{"X-Real-IP", "198.51.100.99"}, c.same...)
-			if status := ask(spoilt...); status != http.StatusTooManyRequests {
+			forged := append([]string{"X-Real-IP", "198.51.100.99"}, c.same...)
+			if status := send(forged...); status != http.StatusTooManyRequests {
 				t.Errorf("with a header of their own they are answered %d", status)
 			}
 		})

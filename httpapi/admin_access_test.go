@@ -9,32 +9,32 @@ import (
 )
 
 // A preview that is out of date is refused with the present one, whose digest goes with the next try.
-func TestPutAccess_outdated(t *testing.T) {
-	o := newOffice(t)
-	path := o.organization("acme")
+func TestPutAccess_rejectsOutdatedPreview(t *testing.T) {
+	o := newAdminEnv(t)
+	path := o.createOrganization("acme")
 	acme := directory.OrganizationID(path[len(organizationsPath)+1:])
-	o.ledger.Must(acme, &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
+	o.ledger.MustApply(acme, &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "ada", UserNameKey: "ada", Attributes: "{}",
 	}})
-	group := func(name string, members ...directory.ResourceID) {
-		o.ledger.Must(acme, &command.CreateGroup{ID: directory.ResourceID(name), Source: directory.SourceSCIM, Members: members, GroupFields: command.GroupFields{
+	createGroup := func(name string, members ...directory.ResourceID) {
+		o.ledger.MustApply(acme, &command.CreateGroup{ID: directory.ResourceID(name), Source: directory.SourceSCIM, Members: members, GroupFields: command.GroupFields{
 			DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
 		}})
 	}
-	group("Sales", "ada")
-	digest := o.must(http.StatusOK, ask{method: "POST", path: path + "/access/preview", body: `{"mode":"manual"}`})["preview"].(string)
-	group("Design", "ada")
-	put := ask{method: "PUT", path: path + "/access", body: `{"mode":"manual","preview":"` + digest + `"}`}
-	now := o.refused(put, http.StatusConflict, "preview")["access_preview"].(map[string]any)
+	createGroup("Sales", "ada")
+	digest := o.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/access/preview", body: `{"mode":"manual"}`})["preview"].(string)
+	createGroup("Design", "ada")
+	put := adminRequest{method: "PUT", path: path + "/access", body: `{"mode":"manual","preview":"` + digest + `"}`}
+	current := o.wantProblem(put, http.StatusConflict, "preview")["access_preview"].(map[string]any)
 	want := []map[string]any{
 		{"id": string(directory.AutomaticTeam(acme, "Design")), "name": "Design", "change": "gone", "gain": 0, "lose": 1},
 		{"id": string(directory.AutomaticTeam(acme, "Sales")), "name": "Sales", "change": "gone", "gain": 0, "lose": 1},
 	}
-	if !sameJSON(now["teams"], want) || now["lose"] != 1.0 || len(now["changes"].([]any)) != 1 {
-		t.Errorf("the present preview is %v", now)
+	if !sameJSON(current["teams"], want) || current["lose"] != 1.0 || len(current["changes"].([]any)) != 1 {
+		t.Errorf("the present preview is %v", current)
 	}
-	put.body = `{"mode":"manual","preview":"` + now["preview"].(string) + `"}`
-	if got := o.must(http.StatusOK, put); got["mode"] != "manual" {
+	put.body = `{"mode":"manual","preview":"` + current["preview"].(string) + `"}`
+	if got := o.mustDo(http.StatusOK, put); got["mode"] != "manual" {
 		t.Errorf("with the new digest: %v", got)
 	}
 }

@@ -8,26 +8,26 @@ import (
 	"testing"
 )
 
-// TestField_typed01_unknownParametersAreRefused asks every operation of the API something that it does not know.
-func TestField_typed01_unknownParametersAreRefused(t *testing.T) {
-	o := newOffice(t)
-	org := o.organization("acme")
+// TestAPI_rejectsUnknownQueryParameters asks every operation of the API something that it does not know.
+func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
+	o := newAdminEnv(t)
+	org := o.createOrganization("acme")
 	id := strings.TrimPrefix(org, organizationsPath+"/")
-	paths := o.must(http.StatusOK, ask{method: "GET", path: "/api/v1/openapi.json"})["paths"].(map[string]any)
+	paths := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/openapi.json"})["paths"].(map[string]any)
 	operations := 0
 	for path, methods := range paths {
 		path = regexp.MustCompile(`\{\w+\}`).ReplaceAllString(strings.Replace(path, organizationsPath+"/{id}", organizationsPath+"/"+id, 1), "nobody")
 		for method := range methods.(map[string]any) {
 			operations++
 			method = strings.ToUpper(method)
-			problem := o.refused(ask{method: method, path: path + "?_=1&no_such=1"}, http.StatusBadRequest, "no_such")
+			problem := o.wantProblem(adminRequest{method: method, path: path + "?_=1&no_such=1"}, http.StatusBadRequest, "no_such")
 			if detail := problem["detail"].(string); !strings.Contains(detail, `"no_such" is not a parameter`) {
 				t.Errorf("%s %s: %s", method, path, detail)
 			}
 			if method != http.MethodGet || strings.HasSuffix(path, "/backup") || strings.HasSuffix(path, "/snapshot") {
 				continue
 			}
-			if got := o.do(ask{method: method, path: path + "?page_size=2&page_token=&_=1&_dc=x"}); got.status == http.StatusBadRequest && strings.Contains(got.body, "not a parameter") {
+			if got := o.do(adminRequest{method: method, path: path + "?page_size=2&page_token=&_=1&_dc=x"}); got.status == http.StatusBadRequest && strings.Contains(got.body, "not a parameter") {
 				t.Errorf("%s %s refuses what released commands and scripts send: %s", method, path, got.body)
 			}
 		}
@@ -36,7 +36,7 @@ func TestField_typed01_unknownParametersAreRefused(t *testing.T) {
 		t.Errorf("only %d operations", operations)
 	}
 
-	for asked, want := range map[string]struct{ method, path, detail string }{
+	for name, want := range map[string]struct{ method, path, detail string }{
 		"one person's sessions": {"DELETE", org + "/sessions?user=nobody", "/users/{user}/sessions"},
 		"that, without a name":  {"DELETE", org + "/sessions?user=", "/users/{user}/sessions"},
 		"another letter case":   {"GET", org + "/users?Source=scim", `"Source" is not a parameter`},
@@ -47,14 +47,14 @@ func TestField_typed01_unknownParametersAreRefused(t *testing.T) {
 		"a broken escape":       {"DELETE", org + "/sessions?user=%zz", "cannot be read"},
 		"a semicolon":           {"DELETE", org + "/sessions?user=a;b=c", "cannot be read"},
 	} {
-		got := o.do(ask{method: want.method, path: want.path})
+		got := o.do(adminRequest{method: want.method, path: want.path})
 		if got.status != http.StatusBadRequest || !strings.Contains(got.body, strings.Trim(strings.ReplaceAll(want.detail, `"`, `\"`), " ")) {
-			t.Errorf("%s: %d %s", asked, got.status, got.body)
+			t.Errorf("%s: %d %s", name, got.status, got.body)
 		}
 	}
-	both := o.refused(ask{method: "GET", path: org + "/users?" + url.Values{"limit": {"5"}, "sort": {"name"}}.Encode()}, http.StatusBadRequest, "limit")
+	both := o.wantProblem(adminRequest{method: "GET", path: org + "/users?" + url.Values{"limit": {"5"}, "sort": {"name"}}.Encode()}, http.StatusBadRequest, "limit")
 	if also, _ := both["also"].([]any); len(also) != 1 {
 		t.Errorf("two unknown ones are told as %v", both)
 	}
-	o.refused(ask{method: "GET", path: org + "/users?limit=5", token: "-"}, http.StatusUnauthorized, "") // who asks is known first
+	o.wantProblem(adminRequest{method: "GET", path: org + "/users?limit=5", token: "-"}, http.StatusUnauthorized, "") // who asks is known first
 }

@@ -20,20 +20,20 @@ import (
 	"domicile/internal/api"
 )
 
-// keepBackups gives the region a backup location, and returns its directory.
-func (o *office) keepBackups() string {
+// enableBackups gives the region a backup location, and returns its directory.
+func (o *adminEnv) enableBackups() string {
 	dir := o.t.TempDir()
 	o.parts.Backups = &backup.Store{
-		Place: backup.Directory{Path: dir, AnyDisk: true}, Identity: admintest.Identity, Open: func(r io.Reader) (io.Reader, error) { return r, nil },
+		Location: backup.Directory{Path: dir, AllowLocalDisk: true}, Identity: admintest.Identity, Open: func(r io.Reader) (io.Reader, error) { return r, nil },
 	}
-	o.renew(1)
+	o.replaceNodes(1)
 	return dir
 }
 
-var backUpNow = ask{method: "POST", path: "/api/v1/backups"}
+var createBackupRequest = adminRequest{method: "POST", path: "/api/v1/backups"}
 
-// backupIn returns the name in the last line of a response.
-func backupIn(t *testing.T, got reply) string {
+// parseBackupName returns the name in the last line of a response.
+func parseBackupName(t *testing.T, got reply) string {
 	t.Helper()
 	lines := strings.Split(strings.TrimSpace(got.body), "\n")
 	var last api.BackupProgress
@@ -44,18 +44,18 @@ func backupIn(t *testing.T, got reply) string {
 }
 
 func TestCreateBackup_repeatedAndConcurrent(t *testing.T) {
-	o := newOffice(t)
-	dir := o.keepBackups()
-	names := map[string]bool{backupIn(t, o.do(backUpNow)): true, backupIn(t, o.do(backUpNow)): true}
+	o := newAdminEnv(t)
+	dir := o.enableBackups()
+	names := map[string]bool{parseBackupName(t, o.do(createBackupRequest)): true, parseBackupName(t, o.do(createBackupRequest)): true}
 	replies, succeeded := make([]reply, 8), 2
 	var requests sync.WaitGroup
 	for i := range replies {
-		requests.Go(func() { replies[i] = o.do(backUpNow) })
+		requests.Go(func() { replies[i] = o.do(createBackupRequest) })
 	}
 	requests.Wait()
 	for _, got := range replies {
 		if got.status != http.StatusServiceUnavailable {
-			names[backupIn(t, got)] = true
+			names[parseBackupName(t, got)] = true
 			succeeded++
 		}
 	}
@@ -64,11 +64,11 @@ func TestCreateBackup_repeatedAndConcurrent(t *testing.T) {
 	}
 }
 
-func TestCreateBackup_refusals(t *testing.T) {
-	o := newOffice(t)
-	o.refused(backUpNow, http.StatusConflict, "")
-	dir := o.keepBackups()
-	reader := o.must(http.StatusCreated, ask{method: "POST", path: "/api/v1/keys", body: `{"name":"Reader","rights":["region:read"]}`})
+func TestCreateBackup_reportsErrors(t *testing.T) {
+	o := newAdminEnv(t)
+	o.wantProblem(createBackupRequest, http.StatusConflict, "")
+	dir := o.enableBackups()
+	reader := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/keys", body: `{"name":"Reader","rights":["region:read"]}`})
 	for name, test := range map[string]struct {
 		token, body string
 		want        int
@@ -78,17 +78,17 @@ func TestCreateBackup_refusals(t *testing.T) {
 		"malformed": {body: "{", want: http.StatusRequestEntityTooLarge},
 		"oversized": {body: strings.Repeat(" ", 1<<17), want: http.StatusRequestEntityTooLarge},
 	} {
-		a := backUpNow
+		a := createBackupRequest
 		a.token, a.body = test.token, test.body
 		if got := o.do(a); got.status != test.want {
 			t.Errorf("%s: status %d, want %d: %s", name, got.status, test.want, got.body)
 		}
 	}
-	o.crew.Fail(errors.New("injected fault"))
-	if problem := o.refused(backUpNow, http.StatusServiceUnavailable, ""); !strings.Contains(problem["detail"].(string), "injected fault") {
+	o.cluster.Fail(errors.New("injected fault"))
+	if problem := o.wantProblem(createBackupRequest, http.StatusServiceUnavailable, ""); !strings.Contains(problem["detail"].(string), "injected fault") {
 		t.Errorf("a failed backup: %v", problem)
 	}
-	o.crew.Fail(nil)
+	o.cluster.Fail(nil)
 
 	view, err := o.ledger.View(t.Context(), state.Local())
 	if err != nil {
@@ -98,7 +98,7 @@ func TestCreateBackup_refusals(t *testing.T) {
 	if err := errors.Join(view.WithQuiet(1).Snapshot(&snapshot), o.ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
 		t.Fatal(err)
 	}
-	if problem := o.refused(backUpNow, http.StatusConflict, ""); !strings.Contains(problem["detail"].(string), "quiet") {
+	if problem := o.wantProblem(createBackupRequest, http.StatusConflict, ""); !strings.Contains(problem["detail"].(string), "quiet") {
 		t.Errorf("a drill: %v", problem)
 	}
 	if files, _ := filepath.Glob(filepath.Join(dir, "us-*")); len(files) > 0 {
@@ -108,30 +108,30 @@ func TestCreateBackup_refusals(t *testing.T) {
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	if problem := o.refused(ask{method: "GET", path: "/api/v1/backups"}, http.StatusServiceUnavailable, ""); !strings.Contains(problem["detail"].(string), "no such file") {
+	if problem := o.wantProblem(adminRequest{method: "GET", path: "/api/v1/backups"}, http.StatusServiceUnavailable, ""); !strings.Contains(problem["detail"].(string), "no such file") {
 		t.Errorf("a missing directory: %v", problem)
 	}
 }
 
-// warningCrew is a crew whose nodes have warnings.
-type warningCrew struct {
-	*admintest.Crew
+// clusterWithWarnings is a crew whose nodes have warnings.
+type clusterWithWarnings struct {
+	*admintest.FakeCluster
 	codes map[string][]string
 }
 
-func (c warningCrew) Describe(_ context.Context, member directory.Member, _ int) ([]byte, error) {
+func (c clusterWithWarnings) Describe(_ context.Context, member directory.Member, _ int) ([]byte, error) {
 	return json.Marshal(api.NodeReport{BackupWarnings: c.codes[member.Node]})
 }
 
-func TestConsole_backupWarnings(t *testing.T) {
-	o := newOffice(t)
-	o.parts.Operator = warningCrew{o.crew, map[string][]string{"us-1": {"data_volume", "earlier_backups"}, "us-2": {"unchecked"}, "us-3": {"data_volume"}}}
-	o.keepBackups()
+func TestConsole_showsBackupWarnings(t *testing.T) {
+	o := newAdminEnv(t)
+	o.parts.Operator = clusterWithWarnings{o.cluster, map[string][]string{"us-1": {"data_volume", "earlier_backups"}, "us-2": {"unchecked"}, "us-3": {"data_volume"}}}
+	o.enableBackups()
 	for language, texts := range map[string][]string{
 		"en": {"same volume as the data of us-1, us-3,", "run this on us-2:", "backups of an earlier region"},
 		"de": {"wie die Daten von us-1, us-3 und", "dieser Befehl auf us-2:", "Backups einer früheren Region"},
 	} {
-		page := o.do(ask{method: "GET", path: "/region", visit: o.operator(), language: language}).body
+		page := o.do(adminRequest{method: "GET", path: "/region", linkCookie: o.signInAsOperator(), language: language}).body
 		for _, text := range texts {
 			if !strings.Contains(page, text) {
 				t.Errorf("the page lacks %q", text)

@@ -17,33 +17,33 @@ import (
 )
 
 // world of events: an organization with a group and two people in it.
-func eventful(t *testing.T) (o *office, path string, organization directory.OrganizationID) {
-	o = newOffice(t)
-	path = o.organization("acme")
+func newEventsFixture(t *testing.T) (o *adminEnv, path string, organization directory.OrganizationID) {
+	o = newAdminEnv(t)
+	path = o.createOrganization("acme")
 	organization = directory.OrganizationID(path[len(organizationsPath)+1:])
 	for _, name := range []string{"ada", "alan"} {
-		o.ledger.Must(organization, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
+		o.ledger.MustApply(organization, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
 			Active: true, UserName: name, UserNameKey: name, DisplayName: strings.ToUpper(name), Attributes: "{}",
 		}})
 	}
-	o.ledger.Must(organization, &command.CreateGroup{
+	o.ledger.MustApply(organization, &command.CreateGroup{
 		ID: "sales", Source: directory.SourceSCIM, Members: []directory.ResourceID{"ada", "alan"},
 		GroupFields: command.GroupFields{DisplayName: "Sales", DisplayNameKey: "sales", ExternalID: "sales"},
 	})
 	return o, path, organization
 }
 
-func (o *office) events(path string) (page api.Events) {
+func (o *adminEnv) listEvents(path string) (page api.Events) {
 	o.t.Helper()
-	got := o.do(ask{method: "GET", path: path})
+	got := o.do(adminRequest{method: "GET", path: path})
 	if err := json.Unmarshal([]byte(got.body), &page); err != nil || got.status != http.StatusOK {
 		o.t.Fatalf("%s: %d %v\n%s", path, got.status, err, got.body)
 	}
 	return page
 }
 
-// told writes events as a table that people read.
-func told(events []api.Event) string {
+// formatEvents writes events as a table that people read.
+func formatEvents(events []api.Event) string {
 	var lines []string
 	for _, e := range events {
 		line := e.Type
@@ -77,63 +77,63 @@ team.member.added Sales ada member
 team.member.added Sales alan member`
 
 // Events come in their order, in pages of any size, each once; the last page leads to what comes next.
-func TestEvents_pages(t *testing.T) {
-	o, path, organization := eventful(t)
+func TestEvents_paginatesInOrder(t *testing.T) {
+	o, path, organization := newEventsFixture(t)
 	for _, size := range []string{"1", "2", "3", "1000"} {
 		var all []api.Event
 		page := api.Events{More: true}
 		for after := ""; page.More; after = page.Next {
-			page = o.events(path + "/events?page_size=" + size + "&after=" + after)
+			page = o.listEvents(path + "/events?page_size=" + size + "&after=" + after)
 			all = append(all, page.Events...)
 		}
-		if got := told(all); got != firstEvents {
+		if got := formatEvents(all); got != firstEvents {
 			t.Fatalf("in pages of %s:\n%s", size, got)
 		}
 	}
-	last := o.events(path + "/events")
-	if again := o.events(path + "/events?after=" + last.Next); len(again.Events) != 0 || again.Next != last.Next || again.More {
+	last := o.listEvents(path + "/events")
+	if again := o.listEvents(path + "/events?after=" + last.Next); len(again.Events) != 0 || again.Next != last.Next || again.More {
 		t.Errorf("after the end: %+v", again)
 	}
-	o.ledger.Must(organization, &command.DeleteUser{ID: "ada"})
-	next := o.events(path + "/events?after=" + last.Next)
-	if got := told(next.Events); got != "group.member.removed Sales ada\nrole.changed ada\nteam.member.removed Sales ada\nuser.deleted ada" {
+	o.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
+	next := o.listEvents(path + "/events?after=" + last.Next)
+	if got := formatEvents(next.Events); got != "group.member.removed Sales ada\nrole.changed ada\nteam.member.removed Sales ada\nuser.deleted ada" {
 		t.Errorf("after a deletion:\n%s", got)
 	}
-	if all := o.events("/api/v1/events"); told(all.Events) != firstEvents+"\n"+told(next.Events) {
-		t.Errorf("the region's feed:\n%s", told(all.Events))
+	if all := o.listEvents("/api/v1/events"); formatEvents(all.Events) != firstEvents+"\n"+formatEvents(next.Events) {
+		t.Errorf("the region's feed:\n%s", formatEvents(all.Events))
 	}
 }
 
 // What a feed is not asked, and whom it does not answer.
-func TestEvents_refused(t *testing.T) {
-	o, path, _ := eventful(t)
+func TestEvents_rejectsInvalidRequests(t *testing.T) {
+	o, path, _ := newEventsFixture(t)
 	for query, field := range map[string]string{
 		"?after=x": "after", "?after=1.2": "after", "?after=1.2.3.4": "after", "?after=1.2.03": "after", "?after=.": "after", "?page_size=1001": "page_size", "?wait=31": "wait",
 		"?after=" + strings.Repeat("1", 61): "after",
 	} {
-		o.refused(ask{method: "GET", path: path + "/events" + query}, http.StatusBadRequest, field)
+		o.wantProblem(adminRequest{method: "GET", path: path + "/events" + query}, http.StatusBadRequest, field)
 	}
-	for _, gone := range []string{"99999999.0.k", "2.0.1", "1.0.0"} { // of another region, or from before a restoration
-		o.refused(ask{method: "GET", path: path + "/events?after=" + gone}, http.StatusGone, "after")
-		o.refused(ask{method: "GET", path: "/api/v1/events?after=" + gone}, http.StatusGone, "after")
+	for _, cursor := range []string{"99999999.0.k", "2.0.1", "1.0.0"} { // of another region, or from before a restoration
+		o.wantProblem(adminRequest{method: "GET", path: path + "/events?after=" + cursor}, http.StatusGone, "after")
+		o.wantProblem(adminRequest{method: "GET", path: "/api/v1/events?after=" + cursor}, http.StatusGone, "after")
 	}
-	o.refused(ask{method: "GET", path: organizationsPath + "/nobody/events"}, http.StatusNotFound, "")
-	o.refused(ask{method: "GET", path: path + "/events", token: "-"}, http.StatusUnauthorized, "")
-	o.refused(ask{method: "GET", path: path + "/events/snapshot", token: "-"}, http.StatusUnauthorized, "")
-	made := o.must(http.StatusCreated, ask{method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`})
-	key := "Bearer " + made["key"].(string)
-	o.must(http.StatusOK, ask{method: "GET", path: path + "/events", token: key})
-	o.refused(ask{method: "GET", path: "/api/v1/events", token: key}, http.StatusForbidden, "")
-	o.refused(ask{method: "GET", path: path + "/users", token: key}, http.StatusForbidden, "")
-	made = o.must(http.StatusCreated, ask{method: "POST", path: path + "/keys", body: `{"name":"other","rights":["people:read"]}`})
-	o.refused(ask{method: "GET", path: path + "/events", token: "Bearer " + made["key"].(string)}, http.StatusForbidden, "")
+	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "/nobody/events"}, http.StatusNotFound, "")
+	o.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "-"}, http.StatusUnauthorized, "")
+	o.wantProblem(adminRequest{method: "GET", path: path + "/events/snapshot", token: "-"}, http.StatusUnauthorized, "")
+	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`})
+	key := "Bearer " + created["key"].(string)
+	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/events", token: key})
+	o.wantProblem(adminRequest{method: "GET", path: "/api/v1/events", token: key}, http.StatusForbidden, "")
+	o.wantProblem(adminRequest{method: "GET", path: path + "/users", token: key}, http.StatusForbidden, "")
+	created = o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/keys", body: `{"name":"other","rights":["people:read"]}`})
+	o.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "Bearer " + created["key"].(string)}, http.StatusForbidden, "")
 }
 
 // A snapshot is the events that would make what is there, and leads to the feed.
-func TestEvents_snapshot(t *testing.T) {
-	o, path, organization := eventful(t)
-	o.ledger.Must(organization, &command.DeleteUser{ID: "alan"})
-	got := o.do(ask{method: "GET", path: path + "/events/snapshot"})
+func TestEvents_snapshotContinuesIntoFeed(t *testing.T) {
+	o, path, organization := newEventsFixture(t)
+	o.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
+	got := o.do(adminRequest{method: "GET", path: path + "/events/snapshot"})
 	if got.status != http.StatusOK || got.header.Get("Content-Type") != "application/x-ndjson" {
 		t.Fatalf("%d %s", got.status, got.header)
 	}
@@ -147,34 +147,34 @@ func TestEvents_snapshot(t *testing.T) {
 	}
 	const want = "organization.created\nuser.created ada\ngroup.created Sales\nteam.created Sales\ngroup.member.added Sales ada\n" +
 		"role.changed ada member\nteam.member.added Sales ada member\nsnapshot.end"
-	if told(all) != want {
-		t.Errorf("the snapshot is\n%s", told(all))
+	if formatEvents(all) != want {
+		t.Errorf("the snapshot is\n%s", formatEvents(all))
 	}
 	end := all[len(all)-1].ID
-	if next := o.events(path + "/events?after=" + end); len(next.Events) != 0 {
-		t.Errorf("already after the snapshot:\n%s", told(next.Events))
+	if next := o.listEvents(path + "/events?after=" + end); len(next.Events) != 0 {
+		t.Errorf("already after the snapshot:\n%s", formatEvents(next.Events))
 	}
-	o.ledger.Must(organization, &command.DeleteUser{ID: "ada"})
-	if next := o.events(path + "/events?after=" + end); len(next.Events) == 0 {
+	o.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
+	if next := o.listEvents(path + "/events?after=" + end); len(next.Events) == 0 {
 		t.Error("nothing after the snapshot")
 	}
 }
 
 // Somebody who waits is answered when something happens; a stream goes on with it, and one that was broken off continues.
-func TestEvents_asTheyHappen(t *testing.T) {
-	o, path, organization := eventful(t)
+func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
+	o, path, organization := newEventsFixture(t)
 	o.server = httptest.NewUnstartedServer(o.nodes[0])
 	o.server.Config.ReadTimeout = 100 * time.Millisecond // who waits was read long ago
 	o.server.Start()
 	t.Cleanup(o.server.Close)
-	end := o.events(path + "/events").Next
-	answer := make(chan api.Events, 1)
-	go func() { answer <- o.events(path + "/events?wait=20&after=" + end) }()
+	end := o.listEvents(path + "/events").Next
+	result := make(chan api.Events, 1)
+	go func() { result <- o.listEvents(path + "/events?wait=20&after=" + end) }()
 	time.Sleep(300 * time.Millisecond)
-	began := time.Now()
-	o.ledger.Must(organization, &command.DeleteUser{ID: "alan"})
-	if got := <-answer; len(got.Events) == 0 || time.Since(began) > 5*time.Second {
-		t.Errorf("%d events after %v", len(got.Events), time.Since(began))
+	start := time.Now()
+	o.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
+	if got := <-result; len(got.Events) == 0 || time.Since(start) > 5*time.Second {
+		t.Errorf("%d events after %v", len(got.Events), time.Since(start))
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -205,15 +205,15 @@ func TestEvents_asTheyHappen(t *testing.T) {
 		t.Fatalf("the stream ended before %q: %v", want, lines.Err())
 	}
 	await("event: user.deleted")
-	o.ledger.Must(organization, &command.DeleteUser{ID: "ada"})
+	o.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
 	await("event: user.deleted")
 }
 
 // A stream tells from where to go on before anything happens, and a key that is revoked hears nothing more.
-func TestEvents_revokedWhileWaiting(t *testing.T) {
-	o, path, organization := eventful(t)
-	key := o.must(http.StatusCreated, ask{method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`})
-	token, end := "Bearer "+key["key"].(string), o.events(path+"/events").Next
+func TestEvents_stopWhenAPIKeyIsRevoked(t *testing.T) {
+	o, path, organization := newEventsFixture(t)
+	key := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`})
+	token, end := "Bearer "+key["key"].(string), o.listEvents(path+"/events").Next
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, o.server.URL+path+"/events?after=latest", nil)
 	if err != nil {
 		t.Fatal(err)
@@ -229,12 +229,14 @@ func TestEvents_revokedWhileWaiting(t *testing.T) {
 	if line, err := stream.ReadString('\n'); line != "id: "+end+"\n" {
 		t.Errorf("the stream begins with %q, %v", line, err)
 	}
-	answer := make(chan reply, 1)
-	go func() { answer <- o.do(ask{method: "GET", path: path + "/events?wait=20&after=" + end, token: token}) }()
+	result := make(chan reply, 1)
+	go func() {
+		result <- o.do(adminRequest{method: "GET", path: path + "/events?wait=20&after=" + end, token: token})
+	}()
 	time.Sleep(200 * time.Millisecond)
-	o.must(http.StatusNoContent, ask{method: "DELETE", path: path + "/keys/" + key["id"].(string)})
-	o.ledger.Must(organization, &command.DeleteUser{ID: "alan"})
-	if got := <-answer; got.status != http.StatusUnauthorized {
+	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path + "/keys/" + key["id"].(string)})
+	o.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
+	if got := <-result; got.status != http.StatusUnauthorized {
 		t.Errorf("whoever waited got %d: %s", got.status, got.body)
 	}
 	if rest, err := io.ReadAll(stream); strings.Contains(string(rest), "user.") {

@@ -11,44 +11,44 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestMembers(t *testing.T) {
-	o := newOffice(t)
+func TestMembers_listTransferAndRemove(t *testing.T) {
+	o := newAdminEnv(t)
 	list := func() map[string]bool { // who leads, by name
-		leads := make(map[string]bool)
-		for _, m := range o.must(http.StatusOK, ask{method: "GET", path: "/api/v1/members"})["members"].([]any) {
+		isLeader := make(map[string]bool)
+		for _, m := range o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/members"})["members"].([]any) {
 			member := m.(map[string]any)
-			leads[member["node"].(string)] = member["leader"].(bool)
+			isLeader[member["node"].(string)] = member["leader"].(bool)
 		}
-		return leads
+		return isLeader
 	}
 	if got := list(); len(got) != 3 || !got["us-1"] || got["us-2"] {
 		t.Fatalf("the members are %v", got)
 	}
-	o.must(http.StatusNoContent, ask{method: "POST", path: "/api/v1/leader/transfer"})
+	o.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer"})
 	if got := list(); got["us-1"] || !got["us-2"] {
 		t.Fatalf("after the transfer %v", got)
 	}
-	o.must(http.StatusNoContent, ask{method: "POST", path: "/api/v1/leader/transfer?to=us-3"})
+	o.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer?to=us-3"})
 	if got := list(); got["us-2"] || !got["us-3"] {
 		t.Fatalf("after the transfer to us-3 %v", got)
 	}
-	o.refused(ask{method: "POST", path: "/api/v1/leader/transfer?to=us-7"}, http.StatusNotFound, "to")
-	o.refused(ask{method: "POST", path: "/api/v1/leader/transfer?to="}, http.StatusBadRequest, "to")
-	o.refused(ask{method: "DELETE", path: "/api/v1/members/us-7"}, http.StatusNotFound, "")
-	o.must(http.StatusNoContent, ask{method: "DELETE", path: "/api/v1/members/us-1"})
-	o.must(http.StatusNoContent, ask{method: "DELETE", path: "/api/v1/members/us-3-1"})
-	problem := o.refused(ask{method: "DELETE", path: "/api/v1/members/us-2"}, http.StatusConflict, "")
+	o.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer?to=us-7"}, http.StatusNotFound, "to")
+	o.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer?to="}, http.StatusBadRequest, "to")
+	o.wantProblem(adminRequest{method: "DELETE", path: "/api/v1/members/us-7"}, http.StatusNotFound, "")
+	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: "/api/v1/members/us-1"})
+	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: "/api/v1/members/us-3-1"})
+	problem := o.wantProblem(adminRequest{method: "DELETE", path: "/api/v1/members/us-2"}, http.StatusConflict, "")
 	if problem["type"] != "urn:domicile:problem:conflict" || problem["detail"] != "us-2 has the only vote" {
 		t.Errorf("refused with %v", problem)
 	}
-	o.refused(ask{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusConflict, "")
-	o.crew.Fail(directory.Unavailable(0, nil, "the region has no leader"))
-	o.refused(ask{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusServiceUnavailable, "")
+	o.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusConflict, "")
+	o.cluster.Fail(directory.Unavailable(0, nil, "the region has no leader"))
+	o.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusServiceUnavailable, "")
 }
 
-func TestMembers_areForTheOperator(t *testing.T) {
-	o := newOffice(t)
-	for _, a := range []ask{
+func TestMembers_requireOperatorToken(t *testing.T) {
+	o := newAdminEnv(t)
+	for _, a := range []adminRequest{
 		{method: "GET", path: "/api/v1/members"},
 		{method: "DELETE", path: "/api/v1/members/us-1"},
 		{method: "POST", path: "/api/v1/leader/transfer"},
@@ -56,18 +56,18 @@ func TestMembers_areForTheOperator(t *testing.T) {
 	} {
 		for _, token := range []string{"-", "Bearer dom_us_other"} {
 			a.token = token
-			o.refused(a, http.StatusUnauthorized, "")
+			o.wantProblem(a, http.StatusUnauthorized, "")
 		}
 	}
-	if len(o.crew.Survey(t.Context())) != 3 {
+	if len(o.cluster.Survey(t.Context())) != 3 {
 		t.Error("an outsider removed a member")
 	}
 }
 
-func TestBackup(t *testing.T) {
-	o := newOffice(t)
-	o.organization("acme")
-	got := o.do(ask{method: "GET", path: "/api/v1/backup"})
+func TestBackup_downloadsAsAttachment(t *testing.T) {
+	o := newAdminEnv(t)
+	o.createOrganization("acme")
+	got := o.do(adminRequest{method: "GET", path: "/api/v1/backup"})
 	if got.status != http.StatusOK || !strings.Contains(got.body, "acme") { // the crew's backups are in clear
 		t.Fatalf("%d: %q", got.status, got.body)
 	}
@@ -75,15 +75,15 @@ func TestBackup(t *testing.T) {
 	if disposition := got.header.Get("Content-Disposition"); !name.MatchString(disposition) {
 		t.Errorf("it is called %s", disposition)
 	}
-	if got := o.do(ask{method: "HEAD", path: "/api/v1/backup"}); got.status != http.StatusOK {
+	if got := o.do(adminRequest{method: "HEAD", path: "/api/v1/backup"}); got.status != http.StatusOK {
 		t.Errorf("HEAD: %d", got.status)
 	}
 }
 
 // Half a backup must not look like a whole one: the connection breaks.
-func TestBackup_cutOff(t *testing.T) {
-	o := newOffice(t)
-	o.crew.Fail(errors.New("the ledger hangs"))
+func TestBackup_abortsConnectionOnFailure(t *testing.T) {
+	o := newAdminEnv(t)
+	o.cluster.Fail(errors.New("the ledger hangs"))
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, o.server.URL+"/api/v1/backup", nil)
 	if err != nil {
 		t.Fatal(err)

@@ -19,14 +19,14 @@ import (
 )
 
 func TestOrganizations(t *testing.T) {
-	o := newOffice(t)
-	made := o.do(ask{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"Acme","domains":["Acme.example"],` +
+	o := newAdminEnv(t)
+	created := o.do(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"Acme","domains":["Acme.example"],` +
 		`"root":{"email":"Root@acme.example"}}`})
-	if made.status != http.StatusCreated {
-		t.Fatalf("%d: %s", made.status, made.body)
+	if created.status != http.StatusCreated {
+		t.Fatalf("%d: %s", created.status, created.body)
 	}
-	path := made.header.Get("Location")
-	got := o.must(http.StatusOK, ask{method: "GET", path: path})
+	path := created.header.Get("Location")
+	got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})
 	want := map[string]any{
 		"id": got["id"], "slug": "acme", "name": "Acme", "domains": []string{"acme.example"},
 		"root": map[string]string{"email": "root@acme.example"}, "scim_profile": "interop",
@@ -43,33 +43,33 @@ func TestOrganizations(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	changed := o.must(http.StatusOK, ask{method: "PATCH", path: path, body: `{"scim_profile":"entra"}`})
+	changed := o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_profile":"entra"}`})
 	if changed["scim_profile"] != "entra" || changed["name"] != "Acme" || !sameJSON(changed["domains"], []string{"acme.example"}) {
 		t.Fatalf("changed to %v", changed)
 	}
-	changed = o.must(http.StatusOK, ask{method: "PATCH", path: path, body: `{"name":"Acme 2","domains":[],"root":{"email":""}}`})
+	changed = o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"name":"Acme 2","domains":[],"root":{"email":""}}`})
 	if changed["name"] != "Acme 2" || !sameJSON(changed["domains"], []string{}) || changed["root"] != nil || changed["scim_profile"] != "entra" {
 		t.Fatalf("changed to %v", changed)
 	}
-	o.must(http.StatusOK, ask{method: "PATCH", path: path, body: `{}`})
+	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{}`})
 
-	o.must(http.StatusNoContent, ask{method: "DELETE", path: path})
-	o.refused(ask{method: "DELETE", path: path}, http.StatusNotFound, "")
-	o.refused(ask{method: "GET", path: path}, http.StatusNotFound, "")
-	o.refused(ask{method: "PATCH", path: path, body: `{"name":"x"}`}, http.StatusNotFound, "")
+	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
+	o.wantProblem(adminRequest{method: "DELETE", path: path}, http.StatusNotFound, "")
+	o.wantProblem(adminRequest{method: "GET", path: path}, http.StatusNotFound, "")
+	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"name":"x"}`}, http.StatusNotFound, "")
 }
 
 func TestOrganizations_list(t *testing.T) {
-	o := newOffice(t)
-	if got := o.do(ask{method: "GET", path: organizationsPath}); got.body != `{"organizations":[]}` {
+	o := newAdminEnv(t)
+	if got := o.do(adminRequest{method: "GET", path: organizationsPath}); got.body != `{"organizations":[]}` {
 		t.Fatalf("an empty list is %s", got.body)
 	}
 	for i := range 5 {
-		o.organization(fmt.Sprintf("org-%d", i))
+		o.createOrganization(fmt.Sprintf("org-%d", i))
 	}
 	seen, token := make(map[string]bool), ""
 	for range 3 {
-		page := o.must(http.StatusOK, ask{method: "GET", path: organizationsPath + "?page_size=2&page_token=" + token})
+		page := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath + "?page_size=2&page_token=" + token})
 		for _, org := range page["organizations"].([]any) {
 			seen[org.(map[string]any)["slug"].(string)] = true
 		}
@@ -78,24 +78,24 @@ func TestOrganizations_list(t *testing.T) {
 	if len(seen) != 5 || token != "" {
 		t.Fatalf("seen %v, then %q", seen, token)
 	}
-	bySlug := o.must(http.StatusOK, ask{method: "GET", path: organizationsPath + "?slug=org-3"})
+	bySlug := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath + "?slug=org-3"})
 	if found := bySlug["organizations"].([]any); len(found) != 1 {
 		t.Fatalf("found %v", found)
 	}
-	o.refused(ask{method: "GET", path: organizationsPath + "?page_size=201"}, http.StatusBadRequest, "page_size")
-	o.refused(ask{method: "GET", path: organizationsPath + "?page_size=many"}, http.StatusBadRequest, "page_size")
+	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=201"}, http.StatusBadRequest, "page_size")
+	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=many"}, http.StatusBadRequest, "page_size")
 	for _, token := range []string{"%25", "zz", "AAAA", "e30", "AA=="} {
-		o.refused(ask{method: "GET", path: organizationsPath + "?page_token=" + token}, http.StatusBadRequest, "page_token")
+		o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_token=" + token}, http.StatusBadRequest, "page_token")
 	}
 }
 
-func TestOrganizations_conflict(t *testing.T) {
-	o := newOffice(t)
+func TestOrganizations_concurrentCreatesConflict(t *testing.T) {
+	o := newAdminEnv(t)
 	body := `{"slug":"acme","name":"Acme"}`
 	statuses := make([]int, 12)
 	var group sync.WaitGroup
 	for i := range statuses {
-		group.Go(func() { statuses[i] = o.do(ask{method: "POST", path: organizationsPath, body: body}).status })
+		group.Go(func() { statuses[i] = o.do(adminRequest{method: "POST", path: organizationsPath, body: body}).status })
 	}
 	group.Wait()
 	count := make(map[int]int)
@@ -105,16 +105,16 @@ func TestOrganizations_conflict(t *testing.T) {
 	if count[http.StatusCreated] != 1 || count[http.StatusConflict] != len(statuses)-1 {
 		t.Fatalf("statuses %v", count)
 	}
-	o.refused(ask{method: "POST", path: organizationsPath, body: body}, http.StatusConflict, "slug")
+	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body}, http.StatusConflict, "slug")
 }
 
 func TestTokens(t *testing.T) {
-	o := newOffice(t)
-	path := o.organization("acme") + "/scim-tokens"
-	made := o.do(ask{method: "POST", path: path, body: `{"name":"Okta","expires_at":"2099-01-31T12:00:00+02:00"}`})
-	token := o.must(http.StatusCreated, ask{method: "POST", path: path, body: `{"name":"Entra","expires_at":null}`})
-	if made.status != http.StatusCreated || !strings.HasPrefix(made.header.Get("Location"), path+"/") {
-		t.Fatalf("%d at %q: %s", made.status, made.header.Get("Location"), made.body)
+	o := newAdminEnv(t)
+	path := o.createOrganization("acme") + "/scim-tokens"
+	created := o.do(adminRequest{method: "POST", path: path, body: `{"name":"Okta","expires_at":"2099-01-31T12:00:00+02:00"}`})
+	token := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: `{"name":"Entra","expires_at":null}`})
+	if created.status != http.StatusCreated || !strings.HasPrefix(created.header.Get("Location"), path+"/") {
+		t.Fatalf("%d at %q: %s", created.status, created.header.Get("Location"), created.body)
 	}
 	text := token["token"].(string)
 	if !strings.HasPrefix(text, "dom_us_") || !strings.HasPrefix(token["scim_base"].(string), "https://us.example.com/scim/v2") ||
@@ -128,57 +128,57 @@ func TestTokens(t *testing.T) {
 	if stored, ok := view.TokenByHash(seal.HashToken(text)); !ok || string(stored.ID) != token["id"] {
 		t.Fatal("the ledger does not know the token")
 	}
-	list := o.do(ask{method: "GET", path: path})
+	list := o.do(adminRequest{method: "GET", path: path})
 	if !strings.Contains(list.body, `"2099-01-31T10:00:00Z"`) || !strings.Contains(list.body, "Entra") {
 		t.Fatalf("listed %s", list.body)
 	}
 	if strings.Contains(list.body, text) || strings.Contains(list.body, `"token"`) || strings.Contains(o.logs.String(), text) {
 		t.Fatal("the token is shown again")
 	}
-	own := path + "/" + token["id"].(string)
-	o.must(http.StatusNoContent, ask{method: "DELETE", path: own})
-	o.refused(ask{method: "DELETE", path: own}, http.StatusNotFound, "")
-	o.refused(ask{method: "POST", path: path, body: `{"name":"x","expires_at":"2001-01-01T00:00:00Z"}`}, http.StatusBadRequest, "expires_at")
-	o.refused(ask{method: "POST", path: path, body: `{"name":"x","expires_at":"tomorrow"}`}, http.StatusBadRequest, "expires_at")
+	tokenPath := path + "/" + token["id"].(string)
+	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: tokenPath})
+	o.wantProblem(adminRequest{method: "DELETE", path: tokenPath}, http.StatusNotFound, "")
+	o.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"2001-01-01T00:00:00Z"}`}, http.StatusBadRequest, "expires_at")
+	o.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"tomorrow"}`}, http.StatusBadRequest, "expires_at")
 }
 
 func TestConnections(t *testing.T) {
-	o, issuer := newOffice(t), admintest.NewIssuer(t)
-	path := o.organization("acme") + "/connections"
+	o, issuer := newAdminEnv(t), admintest.NewIssuer(t)
+	path := o.createOrganization("acme") + "/connections"
 	body := func(more string) string { return `{"issuer":"` + issuer.URL + `/","client_id":"domicile"` + more + `}` }
-	made := o.must(http.StatusCreated, ask{method: "POST", path: path, body: body(`,"client_secret":"hush-hush","scopes":["groups"]`)})
-	own := path + "/" + made["id"].(string)
-	discovery := made["discovery"].(map[string]any)
-	if made["issuer"] != issuer.URL || discovery["token_endpoint"] != issuer.URL+"/token" || made["enabled"] != true ||
-		made["redirect_uri"] != "https://us.example.com/signin-oidc/"+made["id"].(string) || made["auth_method"] != "client_secret_basic" {
-		t.Fatalf("made %v", made)
+	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: body(`,"client_secret":"hush-hush","scopes":["groups"]`)})
+	connPath := path + "/" + created["id"].(string)
+	discovery := created["discovery"].(map[string]any)
+	if created["issuer"] != issuer.URL || discovery["token_endpoint"] != issuer.URL+"/token" || created["enabled"] != true ||
+		created["redirect_uri"] != "https://us.example.com/signin-oidc/"+created["id"].(string) || created["auth_method"] != "client_secret_basic" {
+		t.Fatalf("made %v", created)
 	}
-	put := o.must(http.StatusOK, ask{method: "PUT", path: own, body: body(`,"auth_method":"client_secret_post","enabled":false`)})
+	put := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: connPath, body: body(`,"auth_method":"client_secret_post","enabled":false`)})
 	if put["enabled"] != false || put["auth_method"] != "client_secret_post" || !sameJSON(put["scopes"], []string{}) {
 		t.Fatalf("put %v", put)
 	}
-	got, list := o.do(ask{method: "GET", path: own}), o.do(ask{method: "GET", path: path})
+	got, list := o.do(adminRequest{method: "GET", path: connPath}), o.do(adminRequest{method: "GET", path: path})
 	for _, text := range []string{got.body, list.body, o.logs.String()} {
 		if strings.Contains(text, "hush") || strings.Contains(text, "client_secret\"") || strings.Contains(text, "sealed") {
 			t.Fatalf("the secret, or its seal, is shown: %s", text)
 		}
 	}
-	if !strings.Contains(list.body, made["id"].(string)) {
+	if !strings.Contains(list.body, created["id"].(string)) {
 		t.Fatalf("listed %s", list.body)
 	}
-	o.refused(ask{method: "PUT", path: own, body: strings.Replace(body(""), "domicile", "other", 1)}, http.StatusBadRequest, "client_secret")
-	o.refused(ask{method: "PUT", path: own, body: body(`,"client_secret":"[redacted]"`)}, http.StatusBadRequest, "client_secret")
-	o.refused(ask{method: "POST", path: path, body: body(`,"client_secret":"x"`)}, http.StatusConflict, "client_id")
-	o.refused(ask{method: "POST", path: path, body: `{"issuer":"https://10.0.0.1","client_id":"x","client_secret":"x"}`}, http.StatusBadRequest, "issuer")
-	o.refused(ask{method: "PUT", path: path + "/unknown", body: body("")}, http.StatusNotFound, "")
-	o.must(http.StatusNoContent, ask{method: "DELETE", path: own})
-	o.refused(ask{method: "DELETE", path: own}, http.StatusNotFound, "")
-	o.refused(ask{method: "GET", path: own}, http.StatusNotFound, "")
+	o.wantProblem(adminRequest{method: "PUT", path: connPath, body: strings.Replace(body(""), "domicile", "other", 1)}, http.StatusBadRequest, "client_secret")
+	o.wantProblem(adminRequest{method: "PUT", path: connPath, body: body(`,"client_secret":"[redacted]"`)}, http.StatusBadRequest, "client_secret")
+	o.wantProblem(adminRequest{method: "POST", path: path, body: body(`,"client_secret":"x"`)}, http.StatusConflict, "client_id")
+	o.wantProblem(adminRequest{method: "POST", path: path, body: `{"issuer":"https://10.0.0.1","client_id":"x","client_secret":"x"}`}, http.StatusBadRequest, "issuer")
+	o.wantProblem(adminRequest{method: "PUT", path: path + "/unknown", body: body("")}, http.StatusNotFound, "")
+	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: connPath})
+	o.wantProblem(adminRequest{method: "DELETE", path: connPath}, http.StatusNotFound, "")
+	o.wantProblem(adminRequest{method: "GET", path: connPath}, http.StatusNotFound, "")
 }
 
-// endpoints is every route that the operator's token guards, with a body that fits where one is wanted.
-func endpoints(organization string) []ask {
-	return []ask{
+// operatorRequests is every route that the operator's token guards, with a body that fits where one is wanted.
+func operatorRequests(organization string) []adminRequest {
+	return []adminRequest{
 		{method: "POST", path: organizationsPath, body: `{"slug":"other","name":"x"}`},
 		{method: "GET", path: organizationsPath},
 		{method: "GET", path: organization},
@@ -206,48 +206,48 @@ func endpoints(organization string) []ask {
 }
 
 // Whatever route is added: without the operator's token there is nothing to see.
-func TestAdmin_everyRouteWantsTheToken(t *testing.T) {
-	o := newOffice(t)
-	document := o.must(http.StatusOK, ask{method: "GET", path: "/api/v1/openapi.json", token: "-"})
-	asked := 0
+func TestAdmin_everyRouteRequiresAuthentication(t *testing.T) {
+	o := newAdminEnv(t)
+	document := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/openapi.json", token: "-"})
+	checked := 0
 	for path, item := range document["paths"].(map[string]any) {
 		for method, op := range item.(map[string]any) {
-			wanted := func(way any) bool { return way.(map[string]any)["operatorToken"] != nil }
-			if !slices.ContainsFunc(op.(map[string]any)["security"].([]any), wanted) {
+			usesOperatorToken := func(scheme any) bool { return scheme.(map[string]any)["operatorToken"] != nil }
+			if !slices.ContainsFunc(op.(map[string]any)["security"].([]any), usesOperatorToken) {
 				continue
 			}
 			path := regexp.MustCompile(`\{[a-z]+\}`).ReplaceAllString(path, "urn:example:x")
-			o.refused(ask{method: strings.ToUpper(method), path: path, token: "-"}, http.StatusUnauthorized, "")
-			asked++
+			o.wantProblem(adminRequest{method: strings.ToUpper(method), path: path, token: "-"}, http.StatusUnauthorized, "")
+			checked++
 		}
 	}
-	if asked < 40 {
-		t.Fatalf("only %d routes want a token", asked)
+	if checked < 40 {
+		t.Fatalf("only %d routes want a token", checked)
 	}
 }
 
-func TestAdmin_token(t *testing.T) {
-	o := newOffice(t)
-	for _, a := range endpoints(o.organization("acme")) {
+func TestAdmin_rejectsInvalidOperatorTokens(t *testing.T) {
+	o := newAdminEnv(t)
+	for _, a := range operatorRequests(o.createOrganization("acme")) {
 		for name, token := range map[string]string{
 			"none": "-", "wrong": "Bearer dom_us_wrong", "basic": "Basic " + operatorToken, "bare": operatorToken,
 			"empty": "Bearer ", "two": "Bearer " + operatorToken + " x", "longer": "Bearer " + operatorToken + "x",
 		} {
 			t.Run(a.method+" "+a.path+" "+name, func(t *testing.T) {
 				a.token = token
-				o.refused(a, http.StatusUnauthorized, "")
+				o.wantProblem(a, http.StatusUnauthorized, "")
 				if got := o.do(a).header.Get("WWW-Authenticate"); !strings.HasPrefix(got, "Bearer realm=") {
 					t.Fatalf("challenge %q", got)
 				}
 			})
 		}
 	}
-	o.must(http.StatusOK, ask{method: "GET", path: organizationsPath, token: "bearer " + operatorToken})
+	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath, token: "bearer " + operatorToken})
 }
 
-func TestAdmin_bodies(t *testing.T) {
-	o := newOffice(t)
-	for _, a := range endpoints(o.organization("acme")) {
+func TestAdmin_validatesRequestBodies(t *testing.T) {
+	o := newAdminEnv(t)
+	for _, a := range operatorRequests(o.createOrganization("acme")) {
 		if a.body == "" {
 			continue
 		}
@@ -274,15 +274,15 @@ func TestAdmin_bodies(t *testing.T) {
 			"no content type": {a.body, " ", http.StatusUnsupportedMediaType, ""},
 		} {
 			t.Run(a.method+" "+a.path+" "+name, func(*testing.T) {
-				o.refused(ask{method: a.method, path: a.path, body: test.body, contentType: test.contentType}, test.status, test.field)
+				o.wantProblem(adminRequest{method: a.method, path: a.path, body: test.body, contentType: test.contentType}, test.status, test.field)
 			})
 		}
 	}
-	o.refused(ask{method: "POST", path: organizationsPath, body: `{"name":"x"}`}, http.StatusBadRequest, "slug")
-	o.refused(ask{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","root":{}}`}, http.StatusBadRequest, "root.email")
-	o.refused(ask{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","domains":["a.b",5]}`}, http.StatusBadRequest, "domains[1]")
-	o.refused(ask{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","scim_profile":"lax"}`}, http.StatusBadRequest, "scim_profile")
-	o.refused(ask{method: "POST", path: organizationsPath, body: `{"slug":"up!","name":"x"}`}, http.StatusBadRequest, "slug")
+	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"name":"x"}`}, http.StatusBadRequest, "slug")
+	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","root":{}}`}, http.StatusBadRequest, "root.email")
+	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","domains":["a.b",5]}`}, http.StatusBadRequest, "domains[1]")
+	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","scim_profile":"lax"}`}, http.StatusBadRequest, "scim_profile")
+	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"up!","name":"x"}`}, http.StatusBadRequest, "slug")
 	for body, want := range map[string]string{
 		"{\"slug\":\"x\",\"name\":\"\xff\"}":     "the body must be UTF-8",
 		`{"slug":"x","name":"\ud800"}`:           "name contains a character that was lost in copying (U+FFFD)",
@@ -293,7 +293,7 @@ func TestAdmin_bodies(t *testing.T) {
 		if strings.HasPrefix(want, "the body") {
 			field = ""
 		}
-		problem := o.refused(ask{method: "POST", path: organizationsPath, body: body}, http.StatusBadRequest, field)
+		problem := o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body}, http.StatusBadRequest, field)
 		if problem["detail"] != want {
 			t.Errorf("%q is refused with %q, want %q", body, problem["detail"], want)
 		}
@@ -301,84 +301,84 @@ func TestAdmin_bodies(t *testing.T) {
 }
 
 // What reads no body says so, rather than doing something that may not have been meant.
-func TestAdmin_noBody(t *testing.T) {
-	o := newOffice(t)
-	orders := []ask{
+func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
+	o := newAdminEnv(t)
+	requests := []adminRequest{
 		{method: "POST", path: "/api/v1/leader/transfer"},
 		{method: "DELETE", path: "/api/v1/members/us-1"},
 	}
-	for _, a := range endpoints(o.organization("acme")) {
+	for _, a := range operatorRequests(o.createOrganization("acme")) {
 		if a.method == "DELETE" {
-			orders = append(orders, a)
+			requests = append(requests, a)
 		}
 	}
-	if len(orders) != 9 {
-		t.Fatalf("%d routes read no body", len(orders))
+	if len(requests) != 9 {
+		t.Fatalf("%d routes read no body", len(requests))
 	}
-	for _, a := range orders {
+	for _, a := range requests {
 		for name, body := range map[string]string{
 			"members": `{"to":"us-2"}`, "array": "[]", "null": "null", "no JSON": "us-2", "two": "{}{}", "control": "{}\x00",
 		} {
 			t.Run(a.method+" "+a.path+" "+name, func(t *testing.T) {
 				a.body = body
-				if problem := o.refused(a, http.StatusBadRequest, ""); problem["detail"] != "no body is expected here; send none" {
+				if problem := o.wantProblem(a, http.StatusBadRequest, ""); problem["detail"] != "no body is expected here; send none" {
 					t.Errorf("refused with %v", problem["detail"])
 				}
 			})
 		}
 		a.body = strings.Repeat(" ", 70<<10)
-		o.refused(a, http.StatusRequestEntityTooLarge, "")
+		o.wantProblem(a, http.StatusRequestEntityTooLarge, "")
 	}
-	if members := o.crew.Survey(t.Context()); len(members) != 3 || !members[0].Leader {
+	if members := o.cluster.Survey(t.Context()); len(members) != 3 || !members[0].Leader {
 		t.Errorf("an order with a body was followed: %+v", members)
 	}
 	for _, body := range []string{"", "{}", " { }\n"} {
-		o.must(http.StatusNoContent, ask{method: "POST", path: "/api/v1/leader/transfer", body: body})
+		o.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer", body: body})
 	}
-	o.must(http.StatusNoContent, ask{method: "DELETE", path: "/api/v1/members/us-1", body: "{}", contentType: "text/plain"})
+	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: "/api/v1/members/us-1", body: "{}", contentType: "text/plain"})
 }
 
-func TestAdmin_etag(t *testing.T) {
-	o := newOffice(t)
-	path := o.organization("acme")
-	for person, read := range map[string]string{"ada": path, "ben": path + "/users"} {
-		first := o.do(ask{method: "GET", path: read})
+func TestAdmin_honorsIfNoneMatch(t *testing.T) {
+	o := newAdminEnv(t)
+	path := o.createOrganization("acme")
+	for person, readPath := range map[string]string{"ada": path, "ben": path + "/users"} {
+		first := o.do(adminRequest{method: "GET", path: readPath})
 		tag := first.header.Get("ETag")
-		for _, has := range []string{tag, `"other", W/` + tag, "*"} {
-			if same := o.do(ask{method: "GET", path: read, tag: has}); same.status != http.StatusNotModified || same.body != "" || same.header.Get("ETag") != tag {
-				t.Errorf("%s with %s: %d, %q: %s", read, has, same.status, same.header.Get("ETag"), same.body)
+		for _, ifNoneMatch := range []string{tag, `"other", W/` + tag, "*"} {
+			if same := o.do(adminRequest{method: "GET", path: readPath, etag: ifNoneMatch}); same.status != http.StatusNotModified || same.body != "" || same.header.Get("ETag") != tag {
+				t.Errorf("%s with %s: %d, %q: %s", readPath, ifNoneMatch, same.status, same.header.Get("ETag"), same.body)
 			}
 		}
-		o.must(http.StatusOK, ask{method: "PATCH", path: path, body: `{"name":"Acme of ` + person + `"}`})
-		o.must(http.StatusCreated, ask{method: "POST", path: path + "/users", body: `{"email":"` + person + `@acme.example"}`})
-		if changed := o.do(ask{method: "GET", path: read, tag: tag}); changed.status != http.StatusOK || changed.header.Get("ETag") == tag || changed.body == first.body {
-			t.Errorf("%s after a change: %d, %s", read, changed.status, changed.body)
+		o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"name":"Acme of ` + person + `"}`})
+		o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/users", body: `{"email":"` + person + `@acme.example"}`})
+		if changed := o.do(adminRequest{method: "GET", path: readPath, etag: tag}); changed.status != http.StatusOK || changed.header.Get("ETag") == tag || changed.body == first.body {
+			t.Errorf("%s after a change: %d, %s", readPath, changed.status, changed.body)
 		}
 	}
 }
 
-func TestAdmin_paths(t *testing.T) {
-	o := newOffice(t)
-	path := o.organization("acme")
+func TestAdmin_malformedIDsAreNotFound(t *testing.T) {
+	o := newAdminEnv(t)
+	path := o.createOrganization("acme")
 	for _, id := range []string{
 		"unknown", "..", ".", "%2e%2e", "..%2f..%2fetc", "%00", "a%0ab", "a%20b", "a+b", strings.Repeat("x", 5000), "%ff", "%5c", "'--", "{id}",
 	} {
-		for _, a := range []ask{
+		for _, a := range []adminRequest{
 			{method: "GET", path: organizationsPath + "/" + id},
 			{method: "DELETE", path: organizationsPath + "/" + id},
 			{method: "GET", path: organizationsPath + "/" + id + "/scim-tokens"},
 			{method: "GET", path: path + "/connections/" + id},
 			{method: "DELETE", path: path + "/scim-tokens/" + id},
 		} {
-			t.Run(a.method+" "+a.path, func(*testing.T) { o.refused(a, http.StatusNotFound, "") })
+			t.Run(a.method+" "+a.path, func(*testing.T) { o.wantProblem(a, http.StatusNotFound, "") })
 		}
 	}
-	o.must(http.StatusOK, ask{method: "GET", path: path}) // nothing of the above deleted it
+	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}) // nothing of the above deleted it
 }
 
-func TestAdmin_faults(t *testing.T) {
-	o := newOffice(t)
-	create := ask{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"x"}`}
+func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
+	o := newAdminEnv(t)
+	create := adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"x"}`}
 	for name, test := range map[string]struct {
 		err    error
 		status int
@@ -390,8 +390,8 @@ func TestAdmin_faults(t *testing.T) {
 		"internal":  {directory.Errorf(directory.KindInternal, "x", "secret-detail"), http.StatusInternalServerError, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o.ledger.Before(func(command.Command) error { return test.err })
-			o.refused(create, test.status, "")
+			o.ledger.BeforeApply(func(command.Command) error { return test.err })
+			o.wantProblem(create, test.status, "")
 			got := o.do(create)
 			if got.header.Get("Retry-After") != test.retry || strings.Contains(got.body, "secret-detail") {
 				t.Fatalf("retry after %q: %s", got.header.Get("Retry-After"), got.body)
@@ -402,25 +402,25 @@ func TestAdmin_faults(t *testing.T) {
 		t.Fatal("the cause of a fault is not in the log")
 	}
 	t.Run("panic", func(t *testing.T) {
-		o.ledger.Before(func(command.Command) error { panic("someone@acme.example") })
-		problem := o.refused(create, http.StatusInternalServerError, "")
+		o.ledger.BeforeApply(func(command.Command) error { panic("someone@acme.example") })
+		problem := o.wantProblem(create, http.StatusInternalServerError, "")
 		if logs := o.logs.String(); strings.Contains(logs, "someone@") || !strings.Contains(logs, "handler panicked") {
 			t.Fatalf("%v logged as %s", problem, logs)
 		}
 	})
-	o.ledger.Before(nil)
-	o.must(http.StatusCreated, create)
+	o.ledger.BeforeApply(nil)
+	o.mustDo(http.StatusCreated, create)
 }
 
 // What the operator does is written in the operator's name.
-func TestAdmin_actor(t *testing.T) {
-	o := newOffice(t)
+func TestAdmin_recordsOperatorAsActor(t *testing.T) {
+	o := newAdminEnv(t)
 	var actors []string
-	o.ledger.Before(func(c command.Command) error {
+	o.ledger.BeforeApply(func(c command.Command) error {
 		actors = append(actors, c.Actor)
 		return nil
 	})
-	o.organization("acme")
+	o.createOrganization("acme")
 	if len(actors) == 0 || slices.ContainsFunc(actors, func(actor string) bool { return actor != "operator" }) {
 		t.Errorf("written in the name of %q", actors)
 	}

@@ -9,42 +9,42 @@ import (
 	"domicile/fsm/directory"
 )
 
-// TestField_typed02_redirectURIs: addresses that are compared to the letter lose what is around them and nothing else; of several in one text,
+// TestAdmin_trimsAndValidatesRedirectURIs: addresses that are compared to the letter lose what is around them and nothing else; of several in one text,
 // or one for whatever comes, somebody hears before no sign-in works.
-func TestField_typed02_redirectURIs(t *testing.T) {
-	o := newOffice(t)
-	made := o.must(http.StatusCreated, ask{method: "POST", path: "/api/v1/applications",
+func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
+	o := newAdminEnv(t)
+	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications",
 		body: `{"name":"Shop","redirect_uris":["http://127.0.0.1/cb ","\"https://Shop.example/cb\""],"post_logout_redirect_uris":["\u201chttps://shop.example/\u201d"]}`})
-	if !sameJSON(made["redirect_uris"], []string{"http://127.0.0.1/cb", "https://Shop.example/cb"}) || !sameJSON(made["post_logout_redirect_uris"], []string{"https://shop.example/"}) {
-		t.Errorf("made %v", made)
+	if !sameJSON(created["redirect_uris"], []string{"http://127.0.0.1/cb", "https://Shop.example/cb"}) || !sameJSON(created["post_logout_redirect_uris"], []string{"https://shop.example/"}) {
+		t.Errorf("made %v", created)
 	}
 	for uri, reason := range map[string]string{
 		"https://a.example/cb https://b.example/cb": "several addresses", "https://a.example/cb,https://b.example/cb": "several addresses", "https://a.example/*": "to the letter",
 	} {
-		refused := o.refused(ask{method: "POST", path: "/api/v1/applications", body: `{"name":"Shop","redirect_uris":["` + uri + `"]}`}, http.StatusBadRequest, "redirect_uris[0]")
-		if !strings.Contains(refused["detail"].(string), reason) {
-			t.Errorf("%s: %v", uri, refused["detail"])
+		problem := o.wantProblem(adminRequest{method: "POST", path: "/api/v1/applications", body: `{"name":"Shop","redirect_uris":["` + uri + `"]}`}, http.StatusBadRequest, "redirect_uris[0]")
+		if !strings.Contains(problem["detail"].(string), reason) {
+			t.Errorf("%s: %v", uri, problem["detail"])
 		}
 	}
-	link := ask{method: "POST", path: o.organization("acme") + "/setup-links", body: `{"steps":["Sign_In, domains"],"return_url":"'https://app.example/settings' "}`}
-	if made := o.must(http.StatusCreated, link); made["return_url"] != "https://app.example/settings" || !sameJSON(made["steps"], []string{"domains", "sign-in"}) {
-		t.Errorf("the link is %v", made)
+	link := adminRequest{method: "POST", path: o.createOrganization("acme") + "/setup-links", body: `{"steps":["Sign_In, domains"],"return_url":"'https://app.example/settings' "}`}
+	if created := o.mustDo(http.StatusCreated, link); created["return_url"] != "https://app.example/settings" || !sameJSON(created["steps"], []string{"domains", "sign-in"}) {
+		t.Errorf("the link is %v", created)
 	}
 }
 
-// TestField_typed02_groups: filters and rules find groups as people write their names, and say how a filter is written.
-func TestField_typed02_groups(t *testing.T) {
-	o := newOffice(t)
-	path := o.organization("rep")
+// TestAccess_matchesGroupNamesLeniently: filters and rules find groups as people write their names, and say how a filter is written.
+func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
+	o := newAdminEnv(t)
+	path := o.createOrganization("rep")
 	rep := directory.OrganizationID(path[len(organizationsPath)+1:])
 	for _, name := range []string{"eng-web", "IT", "Ops ", "Site\u00a0A", "Sales, EMEA"} {
-		o.ledger.Must(rep, &command.CreateGroup{ID: directory.ResourceID(directory.Fold(name)), Source: directory.SourceSCIM, GroupFields: command.GroupFields{
+		o.ledger.MustApply(rep, &command.CreateGroup{ID: directory.ResourceID(directory.Fold(name)), Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 			DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
 		}})
 	}
 	put := func(rules string) map[string]any {
-		preview := o.must(http.StatusOK, ask{method: "POST", path: path + "/access/preview", body: `{"mode":"auto","auto":` + rules + `}`})["preview"].(string)
-		return o.must(http.StatusOK, ask{method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":` + rules + `,"preview":"` + preview + `"}`})
+		preview := o.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/access/preview", body: `{"mode":"auto","auto":` + rules + `}`})["preview"].(string)
+		return o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":` + rules + `,"preview":"` + preview + `"}`})
 	}
 	for filter, teams := range map[string]string{
 		"eng-*, it": "eng-web IT", "eng-*; it": "eng-web IT", `\"eng-*\"`: "eng-web", "Ops": "Ops ", "ops ": "Ops ", "Site A": "Site\u00a0A", "site\u00a0a": "Site\u00a0A",
@@ -52,7 +52,7 @@ func TestField_typed02_groups(t *testing.T) {
 	} {
 		access := put(`{"filter":["` + filter + `"]}`)
 		var names []string
-		for _, team := range o.must(http.StatusOK, ask{method: "GET", path: path + "/teams"})["teams"].([]any) {
+		for _, team := range o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/teams"})["teams"].([]any) {
 			names = append(names, team.(map[string]any)["name"].(string))
 		}
 		if got := strings.Join(names, " "); got != teams {
@@ -60,8 +60,8 @@ func TestField_typed02_groups(t *testing.T) {
 		}
 	}
 	for _, filter := range []string{"^eng-.*$", "eng%"} {
-		refused := o.refused(ask{method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":{"filter":["it","` + filter + `"]}}`}, http.StatusBadRequest, "auto.filter[1]")
-		if detail := refused["detail"].(string); !strings.Contains(detail, `"eng-*"`) && !strings.Contains(detail, `"eng*"`) {
+		problem := o.wantProblem(adminRequest{method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":{"filter":["it","` + filter + `"]}}`}, http.StatusBadRequest, "auto.filter[1]")
+		if detail := problem["detail"].(string); !strings.Contains(detail, `"eng-*"`) && !strings.Contains(detail, `"eng*"`) {
 			t.Errorf("%s: %s", filter, detail)
 		}
 	}

@@ -12,81 +12,81 @@ import (
 
 const operatorToken = servicestest.OperatorToken
 
-// office is a world as its operator sees it: behind a balancer that has the region's name, and without anybody who sends mails.
-type office struct{ *world }
+// adminEnv is a world as its operator sees it: behind a balancer that has the region's name, and without anybody who sends mails.
+type adminEnv struct{ *testEnv }
 
-func newOffice(t testing.TB) *office {
+func newAdminEnv(t testing.TB) *adminEnv {
 	t.Helper()
-	o := &office{newWorld(t, true)}
+	o := &adminEnv{newTestEnv(t, true)}
 	o.parts.Dev, o.parts.Mail, o.parts.Phone = false, nil, nil
-	o.reachedAt("https://us.example.com", "https://us.example.com")
-	o.renew(1)
+	o.setPublicURLs("https://us.example.com", "https://us.example.com")
+	o.replaceNodes(1)
 	return o
 }
 
-// ask is one request to the office; zero values are an operator's JSON request.
-type ask struct {
+// adminRequest is one request to the office; zero values are an operator's JSON request.
+type adminRequest struct {
 	method, path, body string
 	contentType        string // "" is application/json where there is a body
 	token              string // "" is the operator's, "-" is none
 	session            string // a session's token, in place of the operator's
-	visit              string // the cookie of a browser that a link opened, in place of the operator's token
+	linkCookie         string // the cookie of a browser that a link opened, in place of the operator's token
 	site               string // Sec-Fetch-Site; "" is not sent
 	origin             string // Origin; "" is not sent
 	host               string // Host; "" is the server's address
 	language           string // Accept-Language; "" is not sent
-	tag                string // If-None-Match; "" is not sent
-	stays              bool   // and shows where it is sent
+	etag               string // If-None-Match; "" is not sent
+	noRedirect         bool   // and shows where it is sent
 }
 
-func (o *office) do(a ask) reply {
+func (o *adminEnv) do(a adminRequest) reply {
 	o.t.Helper()
 	if a.contentType == "" && a.body != "" {
 		a.contentType = "application/json"
 	}
-	if a.token == "" && a.session == "" && a.visit == "" {
+	if a.token == "" && a.session == "" && a.linkCookie == "" {
 		a.token = "Bearer " + operatorToken
 	}
-	req := o.request(a.method, a.path, a.body)
+	req := o.newRequest(a.method, a.path, a.body)
 	req.Host = a.host
 	for name, value := range map[string]string{
 		"Content-Type": a.contentType, "Authorization": strings.TrimPrefix(a.token, "-"), "Sec-Fetch-Site": a.site, "Origin": a.origin,
-		"Accept-Language": a.language, "If-None-Match": a.tag,
+		"Accept-Language": a.language, "If-None-Match": a.etag,
 	} {
 		if value != "" {
 			req.Header.Set(name, value)
 		}
 	}
-	for name, value := range map[string]string{"__Host-domicile_session": a.session, "__Host-domicile_visit": a.visit} {
+	for name, value := range map[string]string{"__Host-domicile_session": a.session, "__Host-domicile_visit": a.linkCookie} {
 		if value != "" {
 			req.AddCookie(&http.Cookie{Name: name, Value: value})
 		}
 	}
 	client := *o.server.Client()
-	if a.stays {
+	if a.noRedirect {
 		client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	}
-	return o.exchange(client.Do, req)
+	return o.roundTrip(client.Do, req)
 }
 
-// must asks for something that succeeds and returns the answer's members.
-func (o *office) must(status int, a ask) map[string]any {
+// mustDo asks for something that succeeds and returns the answer's members.
+func (o *adminEnv) mustDo(status int, a adminRequest) map[string]any {
 	o.t.Helper()
 	got := o.do(a)
 	if got.status != status {
 		o.t.Fatalf("%s %s: %d, want %d\n%s", a.method, a.path, got.status, status, got.body)
 	}
-	members := make(map[string]any)
+	decoded := make(map[string]any)
 	if got.body != "" {
-		if err := json.Unmarshal([]byte(got.body), &members); err != nil {
+		if err := json.Unmarshal([]byte(got.body), &decoded); err != nil {
 			o.t.Fatalf("%s %s: %v\n%s", a.method, a.path, err, got.body)
 		}
 	}
-	return members
+	return decoded
 }
 
-// refused checks that an answer is a problem of this status about this field.
-func (o *office) refused(a ask, status int, field string) map[string]any {
+// wantProblem checks that an answer is a problem of this status about this field.
+func (o *adminEnv) wantProblem(a adminRequest, status int, field string) map[string]any {
 	o.t.Helper()
 	got := o.do(a)
 	var problem map[string]any
@@ -105,11 +105,11 @@ func (o *office) refused(a ask, status int, field string) map[string]any {
 	return problem
 }
 
-// organization makes one with SCIM and returns its path.
-func (o *office) organization(slug string) string {
+// createOrganization makes one with SCIM and returns its path.
+func (o *adminEnv) createOrganization(slug string) string {
 	o.t.Helper()
-	made := o.must(http.StatusCreated, ask{method: "POST", path: organizationsPath, body: `{"slug":"` + slug + `","name":"Acme","scim":"active"}`})
-	return organizationsPath + "/" + made["id"].(string)
+	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"` + slug + `","name":"Acme","scim":"active"}`})
+	return organizationsPath + "/" + created["id"].(string)
 }
 
 const organizationsPath = "/api/v1/organizations"

@@ -8,16 +8,16 @@ import (
 	"domicile/internal/ui"
 )
 
-// keepForm answers a form that was sent after the session had ended: its page has what was typed, to be sent once more.
-func (a *server) keepForm(c *gin.Context) error {
+// renderResubmitPage answers a form that was sent after the session had ended: its page has what was typed, to be sent once more.
+func (a *server) renderResubmitPage(c *gin.Context) error {
 	page := ui.Message{
 		Frame: a.frame("Your session has ended"), Tone: ui.ToneNotice, Heading: "Your session has ended",
 		Text:   "Your input is still here.",
 		Advice: "Sign in in a new tab, then return to this page and submit the form again. If you used a link to get here, open it again.",
-		Action: "Sign in in a new tab", Link: toward(pathLogin, c.Request.URL.RequestURI()), Typed: c.Request.PostForm,
+		Action: "Sign in in a new tab", Link: withReturnTo(pathLogin, c.Request.URL.RequestURI()), Typed: c.Request.PostForm,
 	}
 	if c.Param("organization") == "" {
 		page.Advice, page.Action = "The command “domicile console” prints a link for the operator. Open it in a new tab, then return to this page and submit the form again.", ""
 	}
-	return a.show(c, http.StatusUnauthorized, page)
+	return a.render(c, http.StatusUnauthorized, page)
 }

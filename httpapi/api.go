@@ -15,34 +15,34 @@ import (
 // apiRoutes has a route for each operation of the API that wants a right, and one for the document that describes them all. What a person
 // asks about themselves has its route where that is answered.
 func (a *server) apiRoutes() []route {
-	routes := []route{own(api.Do.Meta.GetOpenAPI.Row, a.getOpenAPI)}
-	all := operations()
+	routes := []route{selfServiceRoute(api.Do.Meta.GetOpenAPI.Spec, a.getOpenAPI)}
+	all := apiOperations()
 	for _, r := range all {
-		run := a.answer(r)
-		if r.TakesNothing() {
-			run = openapi.Bodyless(run)
+		run := a.operationHandler(r)
+		if r.IsWriteWithoutBody() {
+			run = openapi.RejectBody(run)
 		}
-		if r.AsksOthers {
-			run = a.sparing(run)
+		if r.CallsExternalHost {
+			run = a.withOutboundLimit(run)
 		}
-		routes = append(routes, route{r.Method, r.Path, apiClass(r), a.admit(r.Need, openapi.Asked(r, all, run)), r})
+		routes = append(routes, route{r.Method, r.Path, classForOperation(r), a.requirePermission(r.Permission, openapi.RejectUnknownParameters(r, all, run)), r})
 	}
 	return routes
 }
 
-// operations are derived from their types once, for all servers of a process.
-var operations = sync.OnceValue(func() (all []*openapi.Route) {
-	for _, operation := range api.Rows() {
-		if operation.Right != "" {
-			all = append(all, openapi.Of(operation))
+// apiOperations are derived from their types once, for all servers of a process.
+var apiOperations = sync.OnceValue(func() (all []*openapi.Route) {
+	for _, operation := range api.Specs() {
+		if operation.Scope != "" {
+			all = append(all, openapi.NewRoute(operation))
 		}
 	}
 	return all
 })
 
-func apiClass(r *openapi.Route) *class {
+func classForOperation(r *openapi.Route) *routeClass {
 	switch {
-	case slices.Contains(feeds, r.ID):
+	case slices.Contains(feedOperations, r.ID):
 		return classEvents
 	case r.ID == api.Do.CreateArchive.ID:
 		return classArchive
@@ -54,29 +54,29 @@ func apiClass(r *openapi.Route) *class {
 	return classAdmin
 }
 
-// answer is the handler that has the console run an operation.
-func (a *server) answer(r *openapi.Route) openapi.Handler {
-	page := func(c *gin.Context) error {
-		out, err := r.Ask(c, func(ctx context.Context, at api.At, read func(any) error) (any, error) {
-			operation, err := a.Console.Bound(r.Row, at)
+// operationHandler is the handler that has the console run an operation.
+func (a *server) operationHandler(r *openapi.Route) openapi.Handler {
+	handle := func(c *gin.Context) error {
+		out, err := r.Invoke(c, func(ctx context.Context, call api.Call, read func(any) error) (any, error) {
+			operation, err := a.Console.Authorize(r.Spec, call)
 			if err != nil {
 				return nil, err
 			}
-			if move, left := a.Console.Left(ctx, at.Organization); left && !r.AfterMove {
-				return nil, move.Refusal() // before the body is read
+			if move, moved := a.Console.FindMoved(ctx, call.Organization); moved && !r.AfterMove {
+				return nil, move.CheckWritable() // before the body is read
 			}
-			return operation.Run(ctx, at, read)
+			return operation.Run(ctx, call, read)
 		})
 		if err != nil {
 			return err
 		}
 		if download, ok := out.(*api.Download); ok {
-			return a.send(c, r.Media, download)
+			return a.sendDownload(c, r.MediaType, download)
 		}
-		return r.Answer(c, out)
+		return r.WriteResult(c, out)
 	}
 	if r.Out == reflect.TypeFor[api.Events]() {
-		return a.eventsOrStream(r, page)
+		return a.eventsHandler(r, handle)
 	}
-	return page
+	return handle
 }

@@ -14,15 +14,15 @@ import (
 	"github.com/gin-gonic/gin"
 )
 
-// patience is how long the reader of a stream may take for a piece of it: as much as the connection's buffers hold.
-const patience = time.Minute
+// streamWriteTimeout is how long the reader of a stream may take for a piece of it: as much as the connection's buffers hold.
+const streamWriteTimeout = time.Minute
 
-// send answers with what is made while it is sent.
-func (a *server) send(c *gin.Context, media string, download *api.Download) error {
+// sendDownload answers with what is made while it is sent.
+func (a *server) sendDownload(c *gin.Context, media string, download *api.Download) error {
 	if strings.HasPrefix(media, "text/") {
 		media += "; charset=utf-8"
 	}
-	out, err := stream(c, media)
+	out, err := startStream(c, media)
 	if err != nil {
 		return err
 	}
@@ -33,11 +33,11 @@ func (a *server) send(c *gin.Context, media string, download *api.Download) erro
 	if c.Request.Method == http.MethodHead {
 		return nil
 	}
-	var to io.WriteCloser = out
+	var dst io.WriteCloser = out
 	if download.Flush {
-		to = flushing{out}
+		dst = flushWriter{out}
 	}
-	err = download.Write(ctx, to)
+	err = download.Write(ctx, dst)
 	if err != nil && c.Writer.Written() {
 		a.Logger.LogAttrs(ctx, slog.LevelWarn, "a download was cut off", slog.String("path", c.FullPath()), slog.Any("error", err))
 		telemetry.EventFrom(ctx).SetError("cut off")
@@ -49,53 +49,53 @@ func (a *server) send(c *gin.Context, media string, download *api.Download) erro
 	return err
 }
 
-// stream begins an answer that may take long: the server's bounds on a whole request are lifted; what is bounded instead is how long the
+// startStream begins an answer that may take long: the server's bounds on a whole request are lifted; what is bounded instead is how long the
 // client may take for a piece.
-func stream(c *gin.Context, contentType string) (patientWriter, error) {
-	if err := linger(c); err != nil {
-		return patientWriter{}, err
+func startStream(c *gin.Context, contentType string) (streamWriter, error) {
+	if err := clearReadDeadline(c); err != nil {
+		return streamWriter{}, err
 	}
 	c.Writer.Header()["Content-Type"] = []string{contentType}
 	c.Writer.Header()["X-Accel-Buffering"] = []string{"no"} // nginx would keep it until the end
-	return patientWriter{c.Writer, http.NewResponseController(c.Writer)}, nil
+	return streamWriter{c.Writer, http.NewResponseController(c.Writer)}, nil
 }
 
-// linger lets a request go on for longer than it may take to be read: the end of that time would end its context.
-func linger(c *gin.Context) error {
+// clearReadDeadline lets a request go on for longer than it may take to be read: the end of that time would end its context.
+func clearReadDeadline(c *gin.Context) error {
 	if err := http.NewResponseController(c.Writer).SetReadDeadline(time.Time{}); err != nil {
 		return fmt.Errorf("lift the bound on the request: %w", err)
 	}
 	return nil
 }
 
-// patientWriter gives the client time for each piece.
-type patientWriter struct {
+// streamWriter gives the client time for each piece.
+type streamWriter struct {
 	io.Writer
 	control *http.ResponseController
 }
 
 // Write implements io.Writer.
-func (w patientWriter) Write(p []byte) (int, error) {
-	if err := w.control.SetWriteDeadline(time.Now().Add(patience)); err != nil {
+func (w streamWriter) Write(p []byte) (int, error) {
+	if err := w.control.SetWriteDeadline(time.Now().Add(streamWriteTimeout)); err != nil {
 		return 0, err
 	}
 	return w.Writer.Write(p)
 }
 
 // Close sends what is left. The answer goes on until its handler returns.
-func (w patientWriter) Close() error {
-	if err := w.control.SetWriteDeadline(time.Now().Add(patience)); err != nil {
+func (w streamWriter) Close() error {
+	if err := w.control.SetWriteDeadline(time.Now().Add(streamWriteTimeout)); err != nil {
 		return err
 	}
 	return w.control.Flush()
 }
 
-// flushing sends each piece at once.
-type flushing struct{ patientWriter }
+// flushWriter sends each piece at once.
+type flushWriter struct{ streamWriter }
 
 // Write implements io.Writer.
-func (w flushing) Write(p []byte) (int, error) {
-	n, err := w.patientWriter.Write(p)
+func (w flushWriter) Write(p []byte) (int, error) {
+	n, err := w.streamWriter.Write(p)
 	if err == nil {
 		err = w.control.Flush()
 	}

@@ -14,28 +14,28 @@ import (
 )
 
 const (
-	// streamLife is how long one answer goes on. Clients of server-sent events come again by themselves.
-	streamLife = time.Minute
+	// streamLifetime is how long one answer goes on. Clients of server-sent events come again by themselves.
+	streamLifetime = time.Minute
 	// streamWait is the longest silence, in seconds; a comment then keeps proxies from hanging up.
 	streamWait = 15
 )
 
-// feeds are the operations whose answers tell of events.
-var feeds = []string{api.Do.ListEvents.ID, api.Do.GetSnapshot.ID, api.Do.Region.ListEvents.ID, api.Do.Region.GetSnapshot.ID}
+// feedOperations are the operations whose answers tell of events.
+var feedOperations = []string{api.Do.ListEvents.ID, api.Do.GetSnapshot.ID, api.Do.Region.ListEvents.ID, api.Do.Region.GetSnapshot.ID}
 
 const mediaStream = "text/event-stream"
 
-// eventsOrStream answers with a page, or with a stream if that is what the client wants.
-func (a *server) eventsOrStream(r *openapi.Route, page openapi.Handler) openapi.Handler {
-	list := api.Operation[api.EventQuery, api.Events]{Row: r.Row}
+// eventsHandler answers with a page, or with a stream if that is what the client wants.
+func (a *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.Handler {
+	list := api.Operation[api.EventQuery, api.Events]{Spec: r.Spec}
 	return func(c *gin.Context) error {
 		if !strings.Contains(c.GetHeader("Accept"), mediaStream) {
-			if err := linger(c); err != nil {
+			if err := clearReadDeadline(c); err != nil {
 				return err
 			}
 			return page(c)
 		}
-		at, err := openapi.At(c)
+		call, err := openapi.ParseCall(c)
 		if err != nil {
 			return err
 		}
@@ -47,16 +47,16 @@ func (a *server) eventsOrStream(r *openapi.Route, page openapi.Handler) openapi.
 			query.After, query.Last = last, 0
 		}
 		query.Wait = 0
-		first, err := api.Run(c.Request.Context(), a.Console, list, at, query)
+		first, err := api.Run(c.Request.Context(), a.Console, list, call, query)
 		if err != nil {
 			return err
 		}
-		out, err := stream(c, mediaStream)
+		out, err := startStream(c, mediaStream)
 		if err != nil {
 			return err
 		}
-		w := flushing{out}
-		ctx, cancel := context.WithTimeout(c.Request.Context(), streamLife)
+		w := flushWriter{out}
+		ctx, cancel := context.WithTimeout(c.Request.Context(), streamLifetime)
 		defer cancel()
 		for events := first; !a.Console.Events.Stopped(); {
 			for _, event := range events.Events {
@@ -70,10 +70,10 @@ func (a *server) eventsOrStream(r *openapi.Route, page openapi.Handler) openapi.
 					return nil //nolint:nilerr // the client has gone
 				}
 			}
-			if events, err = api.Run(ctx, a.Console, list, at, api.EventQuery{After: events.Next, Wait: streamWait, Logs: query.Logs}); err != nil {
+			if events, err = api.Run(ctx, a.Console, list, call, api.EventQuery{After: events.Next, Wait: streamWait, Logs: query.Logs}); err != nil {
 				return nil //nolint:nilerr // the client comes again and hears why
 			}
-			if openapi.JudgeAgain(c) != nil {
+			if openapi.Reauthorize(c) != nil {
 				return nil
 			}
 		}

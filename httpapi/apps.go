@@ -14,9 +14,9 @@ import (
 )
 
 var (
-	classApps = &class{name: "apps", protocol: protocolOAuth, maxBody: 64 << 10, timeout: 20 * time.Second}
+	classApps = &routeClass{name: "apps", protocol: protocolOAuth, maxBody: 64 << 10, timeout: 20 * time.Second}
 	// Questions of proxies, at every request of theirs. What they send along is not read.
-	classVerify = &class{name: "verify", protocol: protocolOAuth, maxBody: 0}
+	classVerify = &routeClass{name: "verify", protocol: protocolOAuth, maxBody: 0}
 )
 
 // appRoutes are those of applications: the OpenID Connect provider, and the judge that proxies ask.
@@ -25,61 +25,61 @@ func (a *server) appRoutes() []route {
 		return nil
 	}
 	routes := []route{
-		{http.MethodGet, apps.PathMetadata, classApps, a.shared(a.appMetadata), nil},
-		{http.MethodGet, apps.PathKeys, classApps, a.shared(a.appKeys), nil},
-		{http.MethodGet, apps.PathAuthorize, classSignIn, a.throttled(limit.Client, a.authorizeApp), nil},
-		{http.MethodPost, apps.PathAuthorize, classSignIn, a.again(apps.PathAuthorize), nil},
-		{http.MethodPost, apps.PathToken, classApps, a.throttled(limit.Client, a.shared(a.appToken)), nil},
-		{http.MethodOptions, apps.PathToken, classApps, a.preflight, nil},
-		{http.MethodPost, apps.PathReferenceID, classApps, a.throttled(limit.Client, a.setReferenceID), nil},
-		{http.MethodGet, apps.PathUserinfo, classApps, a.shared(a.userinfo), nil},
-		{http.MethodPost, apps.PathUserinfo, classApps, a.shared(a.userinfo), nil},
-		{http.MethodOptions, apps.PathUserinfo, classApps, a.preflight, nil},
-		{http.MethodGet, apps.PathLogout, classSignIn, a.throttled(limit.Client, a.leaveApp), nil},
-		{http.MethodPost, apps.PathLogout, classSignIn, a.throttled(limit.Client, a.confirmLeave), nil},
-		{http.MethodGet, apps.PathStart, classSignIn, a.throttled(limit.Client, a.startApp), nil},
+		{http.MethodGet, apps.PathMetadata, classApps, a.withCORS(a.getOIDCMetadata), nil},
+		{http.MethodGet, apps.PathKeys, classApps, a.withCORS(a.getJWKS), nil},
+		{http.MethodGet, apps.PathAuthorize, classSignIn, a.withThrottle(limit.Client, a.authorizeApp), nil},
+		{http.MethodPost, apps.PathAuthorize, classSignIn, a.redirectPostToGet(apps.PathAuthorize), nil},
+		{http.MethodPost, apps.PathToken, classApps, a.withThrottle(limit.Client, a.withCORS(a.issueAppTokens)), nil},
+		{http.MethodOptions, apps.PathToken, classApps, a.handlePreflight, nil},
+		{http.MethodPost, apps.PathReferenceID, classApps, a.withThrottle(limit.Client, a.setReferenceID), nil},
+		{http.MethodGet, apps.PathUserinfo, classApps, a.withCORS(a.getUserinfo), nil},
+		{http.MethodPost, apps.PathUserinfo, classApps, a.withCORS(a.getUserinfo), nil},
+		{http.MethodOptions, apps.PathUserinfo, classApps, a.handlePreflight, nil},
+		{http.MethodGet, apps.PathLogout, classSignIn, a.withThrottle(limit.Client, a.getAppLogout), nil},
+		{http.MethodPost, apps.PathLogout, classSignIn, a.withThrottle(limit.Client, a.postAppLogout), nil},
+		{http.MethodGet, apps.PathStart, classSignIn, a.withThrottle(limit.Client, a.startProxySignIn), nil},
 	}
 	return append(routes, a.verifyRoutes()...)
 }
 
-// shared lets scripts of any site read an answer: it depends on no cookie, only on what the script itself sends.
-func (a *server) shared(next handler) handler {
+// withCORS lets scripts of any site read an answer: it depends on no cookie, only on what the script itself sends.
+func (a *server) withCORS(next handler) handler {
 	return func(c *gin.Context) error {
 		c.Writer.Header()["Access-Control-Allow-Origin"] = []string{"*"}
 		return next(c)
 	}
 }
 
-// preflight answers the question of a browser whether a script may ask (Fetch §4.8).
-func (a *server) preflight(c *gin.Context) error {
+// handlePreflight answers the question of a browser whether a script may ask (Fetch §4.8).
+func (a *server) handlePreflight(c *gin.Context) error {
 	h := c.Writer.Header()
 	h.Set("Access-Control-Allow-Origin", "*")
 	h.Set("Access-Control-Allow-Methods", "GET, POST")
 	h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type")
 	h.Set("Access-Control-Max-Age", "3600")
-	return openapi.NoContent(c)
+	return openapi.RespondNoContent(c)
 }
 
-const cacheKeys = "public, max-age=300" // well below the hour that a key is published ahead of its first signature
+const keysCacheControl = "public, max-age=300" // well below the hour that a key is published ahead of its first signature
 
-// appMetadata answers GET /oidc/.well-known/openid-configuration.
-func (a *server) appMetadata(c *gin.Context) error {
-	c.Writer.Header().Set("Cache-Control", cacheKeys)
-	return openapi.Answer(c, http.StatusOK, a.Apps.Metadata())
+// getOIDCMetadata answers GET /oidc/.well-known/openid-configuration.
+func (a *server) getOIDCMetadata(c *gin.Context) error {
+	c.Writer.Header().Set("Cache-Control", keysCacheControl)
+	return openapi.Respond(c, http.StatusOK, a.Apps.Metadata())
 }
 
-// appKeys answers GET /oidc/jwks.
-func (a *server) appKeys(c *gin.Context) error {
+// getJWKS answers GET /oidc/jwks.
+func (a *server) getJWKS(c *gin.Context) error {
 	keys, err := a.Apps.KeySet(c.Request.Context())
 	if err != nil {
 		return err
 	}
-	c.Writer.Header().Set("Cache-Control", cacheKeys)
-	return openapi.Answer(c, http.StatusOK, keys)
+	c.Writer.Header().Set("Cache-Control", keysCacheControl)
+	return openapi.Respond(c, http.StatusOK, keys)
 }
 
-// tokensAnswer is OpenID Connect Core §3.1.3.3.
-type tokensAnswer struct {
+// oidcTokenResponse is OpenID Connect Core §3.1.3.3.
+type oidcTokenResponse struct {
 	AccessToken string `json:"access_token"`
 	TokenType   string `json:"token_type"`
 	ExpiresIn   int64  `json:"expires_in"` // seconds
@@ -88,9 +88,9 @@ type tokensAnswer struct {
 	Refresh     string `json:"refresh_token,omitempty"`
 }
 
-// appToken answers POST /oidc/token.
-func (a *server) appToken(c *gin.Context) error {
-	request, err := oauthRequest(c)
+// issueAppTokens answers POST /oidc/token.
+func (a *server) issueAppTokens(c *gin.Context) error {
+	request, err := parseOAuthRequest(c)
 	if err != nil {
 		return err
 	}
@@ -98,16 +98,16 @@ func (a *server) appToken(c *gin.Context) error {
 	if err != nil {
 		return err
 	}
-	return openapi.Answer(c, http.StatusOK, tokensAnswer{
+	return openapi.Respond(c, http.StatusOK, oidcTokenResponse{
 		AccessToken: tokens.Access.Reveal(), TokenType: "Bearer", ExpiresIn: tokens.Expires, IDToken: tokens.ID.Reveal(),
 		Scope: strings.Join(tokens.Scopes, " "), Refresh: tokens.Refresh.Reveal(),
 	})
 }
 
-// userinfo answers GET and POST /oidc/userinfo (OpenID Connect Core §5.3): 401 when the session has ended, 503 when this node
+// getUserinfo answers GET and POST /oidc/userinfo (OpenID Connect Core §5.3): 401 when the session has ended, 503 when this node
 // cannot know.
-func (a *server) userinfo(c *gin.Context) error {
-	token, ok := bearer(c.Request)
+func (a *server) getUserinfo(c *gin.Context) error {
+	token, ok := bearerToken(c.Request)
 	if !ok {
 		return directory.Errorf(directory.KindUnauthenticated, "", "send the access token: Authorization: Bearer ...")
 	}
@@ -115,17 +115,17 @@ func (a *server) userinfo(c *gin.Context) error {
 	if err != nil {
 		return err
 	}
-	return openapi.Answer(c, http.StatusOK, claims)
+	return openapi.Respond(c, http.StatusOK, claims)
 }
 
 // setReferenceID answers POST /oidc/reference-id.
 func (a *server) setReferenceID(c *gin.Context) error {
-	request, err := oauthRequest(c)
+	request, err := parseOAuthRequest(c)
 	if err == nil {
 		err = a.Apps.SetReferenceID(c.Request.Context(), request)
 	}
 	if err != nil {
 		return err
 	}
-	return openapi.NoContent(c)
+	return openapi.RespondNoContent(c)
 }

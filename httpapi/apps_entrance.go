@@ -15,9 +15,9 @@ import (
 // fieldUnknown has the sign-in page say that the organization of an application's request is not in this region.
 const fieldUnknown = "unknown"
 
-// entranceLink is the address at which a sign-in begins that leads to returnTo. Even one without a page begins at an address of
+// signInURL is the address at which a sign-in begins that leads to returnTo. Even one without a page begins at an address of
 // ours, which has the limits of sign-ins and is on the host that gets their cookies.
-func (a *server) entranceLink(e apps.Entrance, returnTo string) string {
+func (a *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	path, query := pathLogin, url.Values{"return_to": {returnTo}}
 	switch {
 	case e.Connection != "":
@@ -36,36 +36,36 @@ func (a *server) entranceLink(e apps.Entrance, returnTo string) string {
 	return path + "?" + query.Encode()
 }
 
-// askWho shows the question who goes on. Its answers are links: each has a sealed request, and the one for staying serves this
+// renderAccountChooser shows the question who goes on. Its answers are links: each has a sealed request, and the one for staying serves this
 // person alone.
-func (a *server) askWho(c *gin.Context, next apps.Next) error {
-	returnTo := a.wayTo(c, next.Request)
-	who, err := a.who(c)
+func (a *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult) error {
+	returnTo := a.resumeURL(c, next.Request)
+	principal, err := a.currentUser(c)
 	if err != nil { // the session has just ended
-		return redirect(c, a.entranceLink(next.Entrance, returnTo))
+		return redirect(c, a.signInURL(next.Target, returnTo))
 	}
-	page := ui.WhoGoesOn{
-		Frame: a.frame("Choose an account"), Application: next.Question.Application, Organization: next.Question.Organization,
-		Unknown: next.Entrance.Unknown, Own: who.Organization.Name, Switch: a.entranceLink(next.Entrance, returnTo), Back: wayBack(returnTo),
+	page := ui.ChooseAccount{
+		Frame: a.frame("Choose an account"), Application: next.AccountChoice.Application, Organization: next.AccountChoice.Organization,
+		Unknown: next.Target.Unknown, Own: principal.Organization.Name, Switch: a.signInURL(next.Target, returnTo), Back: abandonURL(returnTo),
 	}
 	page.Self = returnTo
-	name, email := shownAs(who)
+	name, email := displayIdentity(principal)
 	page.Person = cmp.Or(email, name)
-	if directory.EmailDomain(next.Entrance.Hint) != "" { // anybody can write a link: other texts are not shown
-		page.Expected = next.Entrance.Hint
+	if directory.EmailDomain(next.Target.Hint) != "" { // anybody can write a link: other texts are not shown
+		page.Expected = next.Target.Hint
 	}
-	if next.Question.Stay != "" {
-		page.Stay = a.wayTo(c, next.Question.Stay)
+	if next.AccountChoice.ContinueRequest != "" {
+		page.Stay = a.resumeURL(c, next.AccountChoice.ContinueRequest)
 	}
-	return a.show(c, http.StatusOK, page)
+	return a.render(c, http.StatusOK, page)
 }
 
-// beginsIn is where the application that waits at returnTo begins a sign-in in another region; empty where none waits, or where it
+// appSignInURL is where the application that waits at returnTo begins a sign-in in another region; empty where none waits, or where it
 // has no such address. The other region cannot read the request, so the application has to ask anew.
-func (a *server) beginsIn(c *gin.Context, region directory.Region, returnTo string) string {
-	id, _ := a.waiting(c, returnTo)
+func (a *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
+	id, _ := a.pendingApplication(c, returnTo)
 	if id == "" {
 		return ""
 	}
-	return a.Apps.BeginsIn(c.Request.Context(), id, region)
+	return a.Apps.InitiateLoginURL(c.Request.Context(), id, region)
 }

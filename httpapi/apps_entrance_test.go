@@ -16,127 +16,127 @@ import (
 )
 
 const (
-	colleague = "alan@acme.example"
-	outsider  = "gina@globex.example"
+	colleagueEmail  = "alan@acme.example"
+	globexUserEmail = "gina@globex.example"
 
 	shopLogin   = "https://shop.example/login"
 	shopLoginEU = shopLogin + "?iss=https%3A%2F%2Feu.example.com%2Foidc"
 )
 
-// goes follows an answer through our own redirects, and returns the first that is a page or leads elsewhere.
-func (s *shop) goes(b *oidctest.Browser, a reply) reply {
-	s.world.t.Helper()
+// followLocalRedirects follows an answer through our own redirects, and returns the first that is a page or leads elsewhere.
+func (s *appEnv) followLocalRedirects(b *oidctest.Browser, a reply) reply {
+	s.testEnv.t.Helper()
 	for range 8 {
 		if !strings.HasPrefix(a.header.Get("Location"), "/") {
 			return a
 		}
 		a = s.get(b, a.header.Get("Location"))
 	}
-	s.world.t.Fatal("the browser goes in circles")
+	s.testEnv.t.Fatal("the browser goes in circles")
 	return a
 }
 
-// asks sends a browser with an authorization request, as far as it goes here without a click.
-func (s *shop) asks(b *oidctest.Browser, pairs ...string) reply {
-	s.world.t.Helper()
-	return s.goes(b, s.get(b, s.asking(pairs...)))
+// requestAuthorization sends a browser with an authorization request, as far as it goes here without a click.
+func (s *appEnv) requestAuthorization(b *oidctest.Browser, pairs ...string) reply {
+	s.testEnv.t.Helper()
+	return s.followLocalRedirects(b, s.get(b, s.authorizePath(pairs...)))
 }
 
-// clicks follows the link of a page that has this text.
-func (s *shop) clicks(b *oidctest.Browser, page reply, text string) reply {
-	s.world.t.Helper()
-	return s.goes(b, s.get(b, s.linkOf(page, text)))
+// clickLink follows the link of a page that has this text.
+func (s *appEnv) clickLink(b *oidctest.Browser, page reply, text string) reply {
+	s.testEnv.t.Helper()
+	return s.followLocalRedirects(b, s.get(b, s.findLink(page, text)))
 }
 
-func (s *shop) linkOf(page reply, text string) string {
-	s.world.t.Helper()
+func (s *appEnv) findLink(page reply, text string) string {
+	s.testEnv.t.Helper()
 	link := regexp.MustCompile(`href="([^"]+)">` + regexp.QuoteMeta(text) + `</a>`).FindStringSubmatch(page.body)
 	if link == nil {
-		s.world.t.Fatalf("no link %q: %d to %q\n%s", text, page.status, page.header.Get("Location"), page.body)
+		s.testEnv.t.Fatalf("no link %q: %d to %q\n%s", text, page.status, page.header.Get("Location"), page.body)
 	}
 	return html.UnescapeString(link[1])
 }
 
-// isAsked checks that an answer leads to the tenant's provider, and returns what that is asked.
-func (x *tenant) isAsked(a reply) url.Values {
-	x.world.t.Helper()
-	at := a.header.Get("Location")
-	if !strings.HasPrefix(at, x.provider.Issuer()+"/") {
-		x.world.t.Fatalf("not to the provider of %s: %d to %q\n%s", x.slug, a.status, at, a.body)
+// wantIdPRedirect checks that an answer leads to the tenant's provider, and returns what that is asked.
+func (x *tenant) wantIdPRedirect(a reply) url.Values {
+	x.env.t.Helper()
+	location := a.header.Get("Location")
+	if !strings.HasPrefix(location, x.provider.Issuer()+"/") {
+		x.env.t.Fatalf("not to the provider of %s: %d to %q\n%s", x.slug, a.status, location, a.body)
 	}
-	return mustURL(x.world.t, at).Query()
+	return mustURL(x.env.t, location).Query()
 }
 
-// returns signs somebody in at the provider that an answer leads to, and goes on from there.
-func (s *shop) returns(b *oidctest.Browser, a reply, email string) reply {
-	s.world.t.Helper()
-	return s.goes(b, s.get(b, s.authorize(b, a.header.Get("Location"), email)))
+// signInAndFollow signs somebody in at the provider that an answer leads to, and goes on from there.
+func (s *appEnv) signInAndFollow(b *oidctest.Browser, a reply, email string) reply {
+	s.testEnv.t.Helper()
+	return s.followLocalRedirects(b, s.get(b, s.authenticateAtIdP(b, a.header.Get("Location"), email)))
 }
 
-// gets checks that the application gets a code for this person.
-func (s *shop) gets(a reply, email string) {
-	s.world.t.Helper()
-	access, _ := s.buy(s.told(a).Get("code"))
-	if info := s.backend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access); !strings.Contains(info.body, `"email":"`+email+`"`) {
-		s.world.t.Errorf("the application gets %s, not %s", info.body, email)
+// wantCodeFor checks that the application gets a code for this person.
+func (s *appEnv) wantCodeFor(a reply, email string) {
+	s.testEnv.t.Helper()
+	access, _ := s.redeemCode(s.appCallbackParams(a).Get("code"))
+	if info := s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access); !strings.Contains(info.body, `"email":"`+email+`"`) {
+		s.testEnv.t.Errorf("the application gets %s, not %s", info.body, email)
 	}
 }
 
-// shows checks that an answer is a page with these texts.
-func (s *shop) shows(page reply, texts ...string) {
-	s.world.t.Helper()
+// wantPageContaining checks that an answer is a page with these texts.
+func (s *appEnv) wantPageContaining(page reply, texts ...string) {
+	s.testEnv.t.Helper()
 	for _, text := range texts {
 		if page.status != http.StatusOK || !strings.Contains(page.body, text) {
-			s.world.t.Fatalf("no %q: %d to %q\n%s", text, page.status, page.header.Get("Location"), page.body)
+			s.testEnv.t.Fatalf("no %q: %d to %q\n%s", text, page.status, page.header.Get("Location"), page.body)
 		}
 	}
 }
 
-func (s *shop) globex() *tenant {
-	globex := s.world.tenant("globex", "globex.example")
-	globex.both("gina", outsider)
+func (s *appEnv) addGlobexTenant() *tenant {
+	globex := s.testEnv.addTenant("globex", "globex.example")
+	globex.addProvisionedUser("gina", globexUserEmail)
 	return globex
 }
 
-// movesAway takes the organization to the other region.
-func (x *tenant) movesAway() {
-	x.world.t.Helper()
-	x.propose(&command.StepMove{To: directory.MoveRequested, Destination: directory.Cluster{ID: "cluster-eu", Region: x.world.parts.Regions[1]}})
+// moveToOtherRegion takes the organization to the other region.
+func (x *tenant) moveToOtherRegion() {
+	x.env.t.Helper()
+	x.propose(&command.StepMove{To: directory.MoveRequested, Destination: directory.Cluster{ID: "cluster-eu", Region: x.env.parts.Regions[1]}})
 	x.propose(&command.StepMove{To: directory.MoveConsented})
 	x.propose(&command.StepMove{To: directory.MoveFrozen})
 	x.propose(&command.StepMove{To: directory.MoveLeft, Slug: x.slug})
 }
 
 // With an address or an organization, no page of ours comes between the application and the provider.
-func TestStraight_toTheProvider(t *testing.T) {
+func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
-	s.globex()
+	s := newAppEnv(t, false)
+	s.addGlobexTenant()
 	for _, test := range []struct{ organization, hint, passed string }{
-		{"", buyer, buyer},
-		{"", " Rosa <rosa@ACME.example> ", buyer},
+		{"", appUserEmail, appUserEmail},
+		{"", " Rosa <rosa@ACME.example> ", appUserEmail},
 		{string(s.tenant.id), "", ""},
 		{"acme", "", ""},
 		{" Acme ", "", ""},
 		{"ACME.example", "", ""},
-		{"acme", buyer, buyer},
+		{"acme", appUserEmail, appUserEmail},
 	} {
 		b := s.browser()
-		a := s.asks(b, "organization", test.organization, "login_hint", test.hint)
-		if query := s.isAsked(a); query.Get("login_hint") != test.passed || query.Has("prompt") {
+		a := s.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint)
+		if query := s.wantIdPRedirect(a); query.Get("login_hint") != test.passed || query.Has("prompt") {
 			t.Errorf("%+v: the provider is asked with %v", test, query)
 		}
-		s.turn.Store(1 - s.turn.Load())
-		s.gets(s.returns(b, a, buyer), buyer)
-		s.gets(s.asks(b, "organization", test.organization, "login_hint", test.hint, "prompt", "none"), buyer)
+		s.activeNode.Store(1 - s.activeNode.Load())
+		s.wantCodeFor(s.signInAndFollow(b, a, appUserEmail), appUserEmail)
+		s.wantCodeFor(s.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint, "prompt", "none"), appUserEmail)
 	}
 }
 
 // Where a name fits two organizations, the id wins over the reference id, and that over slug and domain.
-func TestStraight_precedence(t *testing.T) {
+func TestDirectSignIn_prefersIDOverReferenceIDOverSlug(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
-	globex := s.globex()
+	s := newAppEnv(t, false)
+	globex := s.addGlobexTenant()
 	for _, test := range []struct {
 		reference, name string
 		want            *tenant
@@ -147,145 +147,145 @@ func TestStraight_precedence(t *testing.T) {
 		{"acme.example", "acme.example", globex},
 		{string(s.tenant.id), string(s.tenant.id), s.tenant},
 	} {
-		globex.change(func(f *command.OrganizationFields) { f.ReferenceID = test.reference })
-		test.want.isAsked(s.asks(s.browser(), "organization", test.name))
+		globex.updateOrg(func(f *command.OrganizationFields) { f.ReferenceID = test.reference })
+		test.want.wantIdPRedirect(s.requestAuthorization(s.browser(), "organization", test.name))
 	}
 }
 
 // Of several connections a domain picks one. Where there is a choice left, the person gets a page.
-func TestStraight_whereThereIsAChoice(t *testing.T) {
+func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
-	s.change(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
-	sub := s.subsidiary("sub.example")
-	sub.isAsked(s.asks(s.browser(), "login_hint", "bob@sub.example"))
-	sub.isAsked(s.asks(s.browser(), "organization", "sub.example"))
-	sub.isAsked(s.asks(s.browser(), "organization", "acme.example", "login_hint", "bob@sub.example"))
-	s.shows(s.asks(s.browser(), "organization", "acme"), "Work e-mail")
-	s.shows(s.asks(s.browser(), "organization", "acme", "login_hint", "guest@else.example"), "Sign in to Org acme", "/login/local?organization=acme")
-	s.shows(s.asks(s.browser(), "organization", "acme.example", "login_hint", buyer, "prompt", "select_account"), "Sign in to Org acme", "/login/local?organization=acme")
-	s.shows(s.asks(s.browser(), "login_hint", buyer, "prompt", "select_account"), `value="`+buyer+`"`, "/login/local?")
+	s := newAppEnv(t, false)
+	s.updateOrg(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
+	sub := s.addSubsidiary("sub.example")
+	sub.wantIdPRedirect(s.requestAuthorization(s.browser(), "login_hint", "bob@sub.example"))
+	sub.wantIdPRedirect(s.requestAuthorization(s.browser(), "organization", "sub.example"))
+	sub.wantIdPRedirect(s.requestAuthorization(s.browser(), "organization", "acme.example", "login_hint", "bob@sub.example"))
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme"), "Work e-mail")
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme", "login_hint", "guest@else.example"), "Sign in to Org acme", "/login/local?organization=acme")
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme.example", "login_hint", appUserEmail, "prompt", "select_account"), "Sign in to Org acme", "/login/local?organization=acme")
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "login_hint", appUserEmail, "prompt", "select_account"), `value="`+appUserEmail+`"`, "/login/local?")
 
-	s.globex().connect(false)
-	s.shows(s.asks(s.browser(), "organization", "globex", "login_hint", outsider), "Send me a code", `value="globex"`, `value="`+outsider+`"`)
-	s.shows(s.asks(s.browser(), "login_hint", outsider), "Work e-mail")
+	s.addGlobexTenant().putConnection(false)
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "globex", "login_hint", globexUserEmail), "Send me a code", `value="globex"`, `value="`+globexUserEmail+`"`)
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "login_hint", globexUserEmail), "Work e-mail")
 }
 
 // What leads nowhere ends on the sign-in page, from which the person can still reach the application.
-func TestStraight_unknownIsNoDeadEnd(t *testing.T) {
+func TestDirectSignIn_fallsBackToSignInPage(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
+	s := newAppEnv(t, false)
 	for _, pairs := range [][]string{
 		{"login_hint", "rosa@acne.example"}, {"login_hint", "<b>rosa</b>"}, {"login_hint", "\xff\x00"},
-		{"organization", "acne"}, {"organization", "../<b>"}, {"organization", strings.Repeat("o", 5000)}, {"organization", "acne", "login_hint", buyer},
+		{"organization", "acne"}, {"organization", "../<b>"}, {"organization", strings.Repeat("o", 5000)}, {"organization", "acne", "login_hint", appUserEmail},
 	} {
 		b := s.browser()
-		page := s.asks(b, pairs...)
-		s.shows(page, "Work e-mail", "Back to the application")
-		if said := strings.Contains(page.body, "not in this region"); said != (pairs[0] == "organization") || strings.Contains(page.body, "<b>") {
+		page := s.requestAuthorization(b, pairs...)
+		s.wantPageContaining(page, "Work e-mail", "Back to the application")
+		if hasNotice := strings.Contains(page.body, "not in this region"); hasNotice != (pairs[0] == "organization") || strings.Contains(page.body, "<b>") {
 			t.Errorf("%.50q:\n%s", pairs, page.body)
 		}
-		page = s.returns(b, s.continues(b, kept(page)), buyer)
-		s.gets(s.clicks(b, page, "Continue as "+buyer), buyer)
-		if told := s.told(s.asks(b, append(pairs, "prompt", "none")...)); told.Get("error") != "login_required" {
-			t.Errorf("%.50q, silently: %v", pairs, told)
+		page = s.signInAndFollow(b, s.submitSignInForm(b, returnToInPage(page)), appUserEmail)
+		s.wantCodeFor(s.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
+		if params := s.appCallbackParams(s.requestAuthorization(b, append(pairs, "prompt", "none")...)); params.Get("error") != "login_required" {
+			t.Errorf("%.50q, silently: %v", pairs, params)
 		}
 	}
 }
 
 // A connection that is disabled while the browser is on its way does not lose the request.
-func TestStraight_connectionGoes(t *testing.T) {
+func TestDirectSignIn_keepsRequestIfConnectionIsDisabled(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
+	s := newAppEnv(t, false)
 	b := s.browser()
-	a := s.get(b, s.asking("login_hint", buyer))
-	s.connect(false)
-	if told := s.told(s.clicks(b, s.goes(b, a), "Back to the application")); told.Get("error") != "access_denied" {
-		t.Errorf("the application is told %v", told)
+	a := s.get(b, s.authorizePath("login_hint", appUserEmail))
+	s.putConnection(false)
+	if params := s.appCallbackParams(s.clickLink(b, s.followLocalRedirects(b, a), "Back to the application")); params.Get("error") != "access_denied" {
+		t.Errorf("the application is told %v", params)
 	}
 }
 
 // A browser that comes back from the provider without a session is not sent there again and again.
-func TestStraight_onlyOnceWithoutASession(t *testing.T) {
+func TestDirectSignIn_redirectsOnlyOnceWithoutSession(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
+	s := newAppEnv(t, false)
 	b := s.browser()
-	s.shows(s.goes(b, s.get(b, s.waits(b, "login_hint", buyer))), `value="`+buyer+`"`)
+	s.wantPageContaining(s.followLocalRedirects(b, s.get(b, s.startPendingRequest(b, "login_hint", appUserEmail))), `value="`+appUserEmail+`"`)
 }
 
-func TestWhoGoesOn_anotherPerson(t *testing.T) {
+func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
-	s.both("alan", colleague)
-	b := s.enter(buyer)
-	for _, own := range []string{"ROSA@acme.example", string(s.person)} {
-		s.gets(s.asks(b, "login_hint", own), buyer)
+	s := newAppEnv(t, false)
+	s.addProvisionedUser("alan", colleagueEmail)
+	b := s.newSignedInBrowser(appUserEmail)
+	for _, ownHint := range []string{"ROSA@acme.example", string(s.appUserID)} {
+		s.wantCodeFor(s.requestAuthorization(b, "login_hint", ownHint), appUserEmail)
 	}
-	if told := s.told(s.asks(b, "login_hint", colleague, "prompt", "none")); told.Get("error") != "login_required" || told.Has("code") {
-		t.Errorf("silently: %v", told)
+	if params := s.appCallbackParams(s.requestAuthorization(b, "login_hint", colleagueEmail, "prompt", "none")); params.Get("error") != "login_required" || params.Has("code") {
+		t.Errorf("silently: %v", params)
 	}
-	page := s.asks(b, "login_hint", colleague)
-	s.shows(page, "<strong>The &lt;shop&gt;</strong> asks for <strong>"+colleague, "<strong>"+buyer)
-	s.gets(s.clicks(b, page, "Continue as "+buyer), buyer)
-	if told := s.told(s.clicks(b, page, "Back to the application")); told.Get("error") != "access_denied" {
-		t.Errorf("back: %v", told)
+	page := s.requestAuthorization(b, "login_hint", colleagueEmail)
+	s.wantPageContaining(page, "<strong>The &lt;shop&gt;</strong> asks for <strong>"+colleagueEmail, "<strong>"+appUserEmail)
+	s.wantCodeFor(s.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
+	if params := s.appCallbackParams(s.clickLink(b, page, "Back to the application")); params.Get("error") != "access_denied" {
+		t.Errorf("back: %v", params)
 	}
 
-	a := s.clicks(b, page, "Sign in as "+colleague)
-	if query := s.isAsked(a); query.Get("login_hint") != colleague || query.Get("prompt") != "login" { // it would answer with Rosa
+	a := s.clickLink(b, page, "Sign in as "+colleagueEmail)
+	if query := s.wantIdPRedirect(a); query.Get("login_hint") != colleagueEmail || query.Get("prompt") != "login" { // it would answer with Rosa
 		t.Errorf("the provider is asked with %v", query)
 	}
-	s.gets(s.returns(b, a, colleague), colleague)
-	if told := s.told(s.clicks(b, page, "Continue as "+buyer)); told.Get("error") != "login_required" {
-		t.Errorf("Rosa's answer in Alan's session: %v", told)
+	s.wantCodeFor(s.signInAndFollow(b, a, colleagueEmail), colleagueEmail)
+	if params := s.appCallbackParams(s.clickLink(b, page, "Continue as "+appUserEmail)); params.Get("error") != "login_required" {
+		t.Errorf("Rosa's answer in Alan's session: %v", params)
 	}
 }
 
 // The provider may return whom it likes. Each time the person is asked, and nothing goes on by itself.
-func TestWhoGoesOn_providerReturnsAnother(t *testing.T) {
+func TestAccountChoice_appearsIfIdPReturnsAnotherUser(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
+	s := newAppEnv(t, false)
 	b := s.browser()
-	page := s.returns(b, s.asks(b, "login_hint", colleague), buyer)
-	page = s.returns(b, s.clicks(b, page, "Sign in as "+colleague), buyer)
-	s.gets(s.clicks(b, page, "Continue as "+buyer), buyer)
+	page := s.signInAndFollow(b, s.requestAuthorization(b, "login_hint", colleagueEmail), appUserEmail)
+	page = s.signInAndFollow(b, s.clickLink(b, page, "Sign in as "+colleagueEmail), appUserEmail)
+	s.wantCodeFor(s.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
 }
 
 // An application that names an organization gets nobody of another one, whatever the person does.
-func TestWhoGoesOn_anotherOrganization(t *testing.T) {
+func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
-	globex := s.globex()
-	b := s.enter(buyer)
-	if told := s.told(s.asks(b, "organization", "globex", "prompt", "none")); told.Get("error") != "login_required" || told.Has("code") {
-		t.Errorf("silently: %v", told)
+	s := newAppEnv(t, false)
+	globex := s.addGlobexTenant()
+	b := s.newSignedInBrowser(appUserEmail)
+	if params := s.appCallbackParams(s.requestAuthorization(b, "organization", "globex", "prompt", "none")); params.Get("error") != "login_required" || params.Has("code") {
+		t.Errorf("silently: %v", params)
 	}
-	pages := []reply{s.asks(b, "organization", "globex"), s.asks(b, "organization", "globex", "login_hint", buyer)}
+	pages := []reply{s.requestAuthorization(b, "organization", "globex"), s.requestAuthorization(b, "organization", "globex", "login_hint", appUserEmail)}
 	for _, pairs := range [][]string{{"organization", "globex"}, {"organization", "globex", "prompt", "select_account"}} {
 		other := s.browser() // types an address of Acme's into the form
-		pages = append(pages, s.returns(other, s.continues(other, s.waits(other, pairs...)), buyer))
+		pages = append(pages, s.signInAndFollow(other, s.submitSignInForm(other, s.startPendingRequest(other, pairs...)), appUserEmail))
 	}
 	for _, page := range pages {
-		s.shows(page, "asks for an account of <strong>Org globex")
+		s.wantPageContaining(page, "asks for an account of <strong>Org globex")
 		if strings.Contains(page.body, "Continue as") {
 			t.Errorf("Rosa may go on:\n%s", page.body)
 		}
 	}
-	a := s.clicks(b, pages[0], "Sign in to Org globex")
-	if query := globex.isAsked(a); query.Has("prompt") {
+	a := s.clickLink(b, pages[0], "Sign in to Org globex")
+	if query := globex.wantIdPRedirect(a); query.Has("prompt") {
 		t.Errorf("the provider is asked with %v", query)
 	}
-	s.gets(s.returns(b, a, outsider), outsider)
+	s.wantCodeFor(s.signInAndFollow(b, a, globexUserEmail), globexUserEmail)
 }
 
 // Whoever has a session authenticates again at the provider that they came from, without a page.
-func TestStraight_again(t *testing.T) {
+func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
-	s.change(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
-	sub := s.subsidiary("sub.example")
-	sub.both("bob", "bob@sub.example")
-	b := s.enter("bob@sub.example")
+	s := newAppEnv(t, false)
+	s.updateOrg(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
+	sub := s.addSubsidiary("sub.example")
+	sub.addProvisionedUser("bob", "bob@sub.example")
+	b := s.newSignedInBrowser("bob@sub.example")
 	for _, test := range []struct {
 		pairs          []string
 		prompt, maxAge string
@@ -296,64 +296,64 @@ func TestStraight_again(t *testing.T) {
 		{[]string{"prompt", "login", "organization", "acme"}, "login", ""},
 	} {
 		s.ledger.Advance(10 * time.Minute)
-		a := s.asks(b, test.pairs...)
-		if query := sub.isAsked(a); query.Get("prompt") != test.prompt || query.Get("max_age") != test.maxAge || query.Get("login_hint") != "bob@sub.example" {
+		a := s.requestAuthorization(b, test.pairs...)
+		if query := sub.wantIdPRedirect(a); query.Get("prompt") != test.prompt || query.Get("max_age") != test.maxAge || query.Get("login_hint") != "bob@sub.example" {
 			t.Errorf("%v: the provider is asked with %v", test.pairs, query)
 		}
-		s.isFresh(s.told(s.returns(b, a, "bob@sub.example")).Get("code"))
+		s.checkRecentAuthTime(s.appCallbackParams(s.signInAndFollow(b, a, "bob@sub.example")).Get("code"))
 	}
-	s.shows(s.asks(b, "prompt", "select_account"), "Work e-mail") // the other account may be anywhere
+	s.wantPageContaining(s.requestAuthorization(b, "prompt", "select_account"), "Work e-mail") // the other account may be anywhere
 }
 
 // A provider's tile can lead into any application, and nowhere else.
-func TestInitiate_targetOfAnApplication(t *testing.T) {
+func TestInitiate_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
-	s.begins("https://www.shop.example/login", false)
-	for target, kept := range map[string]bool{
+	s := newAppEnv(t, false)
+	s.setInitiateURI("https://www.shop.example/login", false)
+	for target, allowed := range map[string]bool{
 		"https://shop.example/reports?year=2026&of=a%20b": true, "https://www.shop.example/login": true,
 		"https://shop.example/" + strings.Repeat("p", 600): true, "https://shop.example/" + strings.Repeat("p", 700): false,
 		"https://shop.example.else.example/": false, "http://shop.example/": false, "https://shop.example@else.example/": false,
 	} {
 		b := s.browser()
-		begun := s.initiate(b, http.MethodGet, "/login/initiate/"+string(s.connection), url.Values{"target_link_uri": {target}})
-		if end := s.returns(b, begun, buyer); kept && end.header.Get("Location") != target || !kept && end.status != http.StatusOK {
+		started := s.initiate(b, http.MethodGet, "/login/initiate/"+string(s.connection), url.Values{"target_link_uri": {target}})
+		if end := s.signInAndFollow(b, started, appUserEmail); allowed && end.header.Get("Location") != target || !allowed && end.status != http.StatusOK {
 			t.Errorf("%.60s: %d to %.60q", target, end.status, end.header.Get("Location"))
 		}
 	}
 }
 
 // The other region is reached through the application, which learns the issuer and nothing about the person.
-func TestRegion_keepsTheApplication(t *testing.T) {
+func TestRegion_switchesThroughApplication(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
+	s := newAppEnv(t, false)
 	b := s.browser()
-	choose := func(way string) string {
-		at, _ := s.start(b, url.Values{"region": {"eu"}, "email": {"rosa@eu.example"}, "return_to": {way}})
-		return at
+	choose := func(returnTo string) string {
+		location, _ := s.startSignIn(b, url.Values{"region": {"eu"}, "email": {"rosa@eu.example"}, "return_to": {returnTo}})
+		return location
 	}
-	way := s.waits(b, "login_hint", "rosa@eu.example")
-	if at := choose(way); !strings.HasPrefix(at, "https://eu.example.com/login?") {
-		t.Errorf("without an initiate_login_uri: %s", at)
+	returnTo := s.startPendingRequest(b, "login_hint", "rosa@eu.example")
+	if location := choose(returnTo); !strings.HasPrefix(location, "https://eu.example.com/login?") {
+		t.Errorf("without an initiate_login_uri: %s", location)
 	}
-	s.begins(shopLogin, false)
-	for _, way := range []string{way, "/login/back/x?app=shop"} { // the second is what a refusal leaves of it
-		if at := choose(way); at != shopLoginEU {
-			t.Errorf("%.30s: %s", way, at)
+	s.setInitiateURI(shopLogin, false)
+	for _, candidate := range []string{returnTo, "/login/back/x?app=shop"} { // the second is what a refusal leaves of it
+		if location := choose(candidate); location != shopLoginEU {
+			t.Errorf("%.30s: %s", candidate, location)
 		}
 	}
-	s.shows(s.get(b, "/login/acme?return_to="+url.QueryEscape(way)), `href="`+shopLoginEU+`"`)
+	s.wantPageContaining(s.get(b, "/login/acme?return_to="+url.QueryEscape(returnTo)), `href="`+shopLoginEU+`"`)
 }
 
 // People of an organization that has moved come to the application with their new region.
-func TestRegion_organizationHasMoved(t *testing.T) {
+func TestRegion_linksMovedOrganizationToNewRegion(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, false)
-	s.begins(shopLogin, false)
-	s.movesAway()
+	s := newAppEnv(t, false)
+	s.setInitiateURI(shopLogin, false)
+	s.moveToOtherRegion()
 	b := s.browser()
-	for _, page := range []reply{s.asks(b, "organization", "acme.example"), s.continues(b, s.waits(b, "login_hint", buyer))} {
-		if link := s.linkOf(page, "Go to sign-in"); link != shopLoginEU {
+	for _, page := range []reply{s.requestAuthorization(b, "organization", "acme.example"), s.submitSignInForm(b, s.startPendingRequest(b, "login_hint", appUserEmail))} {
+		if link := s.findLink(page, "Go to sign-in"); link != shopLoginEU {
 			t.Errorf("the link is %s", link)
 		}
 	}

@@ -25,8 +25,8 @@ func (a *server) verifyRoutes() []route {
 		http.MethodConnect, http.MethodTrace,
 	} {
 		routes = append(routes,
-			route{method, apps.PathVerify, classVerify, a.verify, nil},
-			route{method, apps.PathVerify + "/*path", classVerify, a.verify, nil})
+			route{method, apps.PathVerify, classVerify, a.handleVerify, nil},
+			route{method, apps.PathVerify + "/*path", classVerify, a.handleVerify, nil})
 	}
 	return routes
 }
@@ -40,10 +40,10 @@ var identityHeaders = func() []string {
 	return names
 }()
 
-// verify answers any method at /auth/verify: 200 with who it is, 401 for nobody, 403 for a session that opens no application,
+// handleVerify answers any method at /auth/verify: 200 with who it is, 401 for nobody, 403 for a session that opens no application,
 // 503 when this node cannot know. The session cookie decides alone: neither the path nor a header that a client could have sent.
 // Every identity header is in every answer, so that a proxy that copies them leaves none of a client's.
-func (a *server) verify(c *gin.Context) error {
+func (a *server) handleVerify(c *gin.Context) error {
 	identity, err := a.Apps.Verify(c.Request.Context(), a.sessionToken(c.Request))
 	h := c.Writer.Header()
 	for i, value := range identity.Values() {
@@ -56,17 +56,17 @@ func (a *server) verify(c *gin.Context) error {
 		c.Writer.WriteHeaderNow()
 		return nil
 	case directory.KindUnauthenticated:
-		return a.sendToStart(c)
+		return a.writeSignInRequired(c)
 	}
 	return err
 }
 
-// sendToStart says where signing in begins: in a header for proxies that redirect, and in a page for those that show our answer
+// writeSignInRequired says where signing in begins: in a header for proxies that redirect, and in a page for those that show our answer
 // to the person.
-func (a *server) sendToStart(c *gin.Context) error {
+func (a *server) writeSignInRequired(c *gin.Context) error {
 	start := a.Apps.StartURL()
 	if rest := strings.TrimPrefix(c.Request.URL.RequestURI(), apps.PathVerify); strings.HasPrefix(rest, "/") {
-		start += "?rd=" + url.QueryEscape(oidc.ReturnTo(rest)) // of a proxy that puts the path behind ours
+		start += "?rd=" + url.QueryEscape(oidc.SanitizeReturnTo(rest)) // of a proxy that puts the path behind ours
 	}
 	h := c.Writer.Header()
 	h.Set(apps.HeaderStart, start)
@@ -79,48 +79,48 @@ func (a *server) sendToStart(c *gin.Context) error {
 	return nil
 }
 
-// startApp answers GET /auth/start: to the sign-in page, and from there back to where rd says: a path, or an address of an
+// startProxySignIn answers GET /auth/start: to the sign-in page, and from there back to where rd says: a path, or an address of an
 // application.
-func (a *server) startApp(c *gin.Context) error {
-	target, err := a.returnOf(c, wanted(c.Request.URL.RawQuery))
+func (a *server) startProxySignIn(c *gin.Context) error {
+	target, err := a.safeReturnURL(c, parseRedirectTarget(c.Request.URL.RawQuery))
 	if err == nil {
-		_, err = a.who(c)
+		_, err = a.currentUser(c)
 	}
 	switch directory.KindOf(err) {
 	case 0:
-		return leave(c, target)
+		return redirectExternal(c, target)
 	case directory.KindUnauthenticated:
 	case directory.KindUnavailable:
-		return a.unavailable(c, true)
+		return a.renderUnavailable(c, true)
 	default:
 		return err
 	}
-	return redirect(c, pathLogin+"?return_to="+url.QueryEscape(asPath(target)))
+	return redirect(c, pathLogin+"?return_to="+url.QueryEscape(toReturnPath(target)))
 }
 
-// asPath wraps the address of an application in a path of ours that leads there: sign-ins take paths only.
-func asPath(target string) string {
+// toReturnPath wraps the address of an application in a path of ours that leads there: sign-ins take paths only.
+func toReturnPath(target string) string {
 	if strings.HasPrefix(target, "/") {
 		return target
 	}
 	return apps.PathStart + "?to=" + base64.RawURLEncoding.EncodeToString([]byte(target))
 }
 
-// returnOf returns where to go back to; "/" for what is not certain to be ours or an application's.
-func (a *server) returnOf(c *gin.Context, address string) (string, error) {
+// safeReturnURL returns where to go back to; "/" for what is not certain to be ours or an application's.
+func (a *server) safeReturnURL(c *gin.Context, address string) (string, error) {
 	if strings.HasPrefix(address, "/") {
-		return oidc.ReturnTo(address), nil
+		return oidc.SanitizeReturnTo(address), nil
 	}
-	ok, err := a.Apps.ReturnsTo(c.Request.Context(), address)
+	ok, err := a.Apps.IsAllowedReturnURL(c.Request.Context(), address)
 	if !ok {
 		address = "/"
 	}
 	return address, err
 }
 
-// wanted reads rd, or to, which is rd as this page itself hands it on. Proxies that cannot escape put the address of a request
+// parseRedirectTarget reads rd, or to, which is rd as this page itself hands it on. Proxies that cannot escape put the address of a request
 // behind rd= as it is: then all of the rest is meant, ampersands included.
-func wanted(query string) string {
+func parseRedirectTarget(query string) string {
 	if raw, ok := strings.CutPrefix(query, "rd="); ok {
 		if strings.HasPrefix(raw, "/") || strings.Contains(raw, "://") {
 			return raw

@@ -14,89 +14,89 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// methods that a proxy may ask with.
-var methods = []string{
+// proxyMethods that a proxy may ask with.
+var proxyMethods = []string{
 	http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,
 }
 
 // checkIdentity checks that an answer has every identity header once, and these values.
-func (s *shop) checkIdentity(a reply, user, role string) {
-	s.world.t.Helper()
+func (s *appEnv) checkIdentity(a reply, user, role string) {
+	s.testEnv.t.Helper()
 	for _, name := range apps.Headers() {
-		mayLack := name == apps.HeaderTeams || name == apps.HeaderPhone || name == apps.HeaderPhoneVerified
-		if values, ok := a.header[name]; !ok || len(values) != 1 || (values[0] != "") != (user != "" && !mayLack) {
-			s.world.t.Errorf("%s is %q", name, values)
+		optional := name == apps.HeaderTeams || name == apps.HeaderPhone || name == apps.HeaderPhoneVerified
+		if values, ok := a.header[name]; !ok || len(values) != 1 || (values[0] != "") != (user != "" && !optional) {
+			s.testEnv.t.Errorf("%s is %q", name, values)
 		}
 	}
 	if a.header.Get(apps.HeaderUser) != user || a.header.Get(apps.HeaderRole) != role || a.header.Get("Cache-Control") != "no-store" {
-		s.world.t.Errorf("headers %v", a.header)
+		s.testEnv.t.Errorf("headers %v", a.header)
 	}
 }
 
-// TestForwardAuth: a proxy learns who it is, whatever the method; 503 when the node cannot know.
-func TestForwardAuth(t *testing.T) {
-	s := newShop(t, false)
-	b := s.enter(buyer)
-	for _, method := range methods {
+// TestForwardAuth_identifiesUserForEveryMethod: a proxy learns who it is, whatever the method; 503 when the node cannot know.
+func TestForwardAuth_identifiesUserForEveryMethod(t *testing.T) {
+	s := newAppEnv(t, false)
+	b := s.newSignedInBrowser(appUserEmail)
+	for _, method := range proxyMethods {
 		a := s.do(b, method, apps.PathVerify, nil)
 		if a.status != http.StatusOK || a.body != "" || a.header.Get(apps.HeaderStart) != "" {
 			t.Errorf("%s: %d %q", method, a.status, a.body)
 		}
-		s.checkIdentity(a, string(s.person), "member")
-		if email, err := url.PathUnescape(a.header.Get(apps.HeaderEmail)); email != buyer || err != nil {
+		s.checkIdentity(a, string(s.appUserID), "member")
+		if email, err := url.PathUnescape(a.header.Get(apps.HeaderEmail)); email != appUserEmail || err != nil {
 			t.Errorf("e-mail %q, %v", email, err)
 		}
-		nobody := s.do(s.browser(), method, apps.PathVerify, nil)
-		if nobody.status != http.StatusUnauthorized || nobody.header.Get(apps.HeaderStart) != s.server.URL+apps.PathStart {
-			t.Errorf("%s: %d, start at %q", method, nobody.status, nobody.header.Get(apps.HeaderStart))
+		anonymous := s.do(s.browser(), method, apps.PathVerify, nil)
+		if anonymous.status != http.StatusUnauthorized || anonymous.header.Get(apps.HeaderStart) != s.server.URL+apps.PathStart {
+			t.Errorf("%s: %d, start at %q", method, anonymous.status, anonymous.header.Get(apps.HeaderStart))
 		}
-		s.checkIdentity(nobody, "", "")
-		if method != http.MethodHead && !strings.Contains(nobody.body, s.server.URL+apps.PathStart) {
-			t.Errorf("%s: the page leads nowhere: %s", method, nobody.body)
+		s.checkIdentity(anonymous, "", "")
+		if method != http.MethodHead && !strings.Contains(anonymous.body, s.server.URL+apps.PathStart) {
+			t.Errorf("%s: the page leads nowhere: %s", method, anonymous.body)
 		}
 	}
-	s.ledger.Cut(true)
+	s.ledger.SetUnavailable(true)
 	a := s.get(b, apps.PathVerify)
 	if a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
 		t.Errorf("cut off: %d", a.status)
 	}
 	s.checkIdentity(a, "", "")
-	s.ledger.Cut(false)
-	s.deactivate()
+	s.ledger.SetUnavailable(false)
+	s.deactivateAppUser()
 	if a := s.get(b, apps.PathVerify); a.status != http.StatusUnauthorized {
 		t.Errorf("deactivated: %d", a.status)
 	}
 }
 
-// TestForwardAuth_breakGlass: an emergency session opens no application, whichever way it asks.
-func TestForwardAuth_breakGlass(t *testing.T) {
-	s := newShop(t, false)
-	s.emergency("fire@acme.example")
-	b := s.breakGlass("fire@acme.example")
+// TestForwardAuth_rejectsBreakGlassSession: an emergency session opens no application, whichever way it asks.
+func TestForwardAuth_rejectsBreakGlassSession(t *testing.T) {
+	s := newAppEnv(t, false)
+	s.setBreakGlass("fire@acme.example")
+	b := s.newBreakGlassBrowser("fire@acme.example")
 	a := s.get(b, apps.PathVerify)
 	if a.status != http.StatusForbidden {
 		t.Errorf("verify: %d", a.status)
 	}
 	s.checkIdentity(a, "", "")
-	if told := s.told(s.get(b, s.asking())); told.Get("error") != string(authserver.CodeAccessDenied) || told.Has("code") {
-		t.Errorf("the application is told %v", told)
+	if params := s.appCallbackParams(s.get(b, s.authorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
+		t.Errorf("the application is told %v", params)
 	}
 }
 
-// breakGlass returns the browser of a break-glass address that has signed in.
-func (s *shop) breakGlass(address string) *oidctest.Browser {
-	s.world.t.Helper()
+// newBreakGlassBrowser returns the browser of a break-glass address that has signed in.
+func (s *appEnv) newBreakGlassBrowser(address string) *oidctest.Browser {
+	s.testEnv.t.Helper()
 	token, _ := s.signInLocal(s.tenant.id, address, "root")
 	b := s.browser()
-	b.SetCookies(s.appURL(), []*http.Cookie{{Name: "__Host-domicile_session", Value: token, Path: "/", Secure: true}})
+	b.SetCookies(s.serverURL(), []*http.Cookie{{Name: "__Host-domicile_session", Value: token, Path: "/", Secure: true}})
 	return b
 }
 
-// TestAttack50_forwardAuth: nothing that a client sends besides the session cookie makes a difference: no header that a proxy or a
+// TestAttack50_forwardAuthIgnoresSpoofedInput: nothing that a client sends besides the session cookie makes a difference: no header that a proxy or a
 // probe might send, no path, no query. The answer replaces every identity header, so a proxy that copies it hands on none of a
 // client's.
-func TestAttack50_forwardAuth(t *testing.T) {
-	s := newShop(t, false)
+func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
+	s := newAppEnv(t, false)
 	spoofs := map[string][]string{
 		"X-Forwarded-Uri":          {"X-Forwarded-Uri", "/static/style.css"},
 		"X-Forwarded-Uri fragment": {"X-Forwarded-Uri", "/admin#/static/"},
@@ -127,21 +127,21 @@ func TestAttack50_forwardAuth(t *testing.T) {
 	}
 	for name, header := range spoofs {
 		t.Run(name, func(t *testing.T) {
-			s.world.t = t
-			for _, method := range methods {
+			s.testEnv.t = t
+			for _, method := range proxyMethods {
 				a := s.do(s.browser(), method, paths[0], nil, header...)
 				if a.status != http.StatusUnauthorized || a.header.Get(apps.HeaderStart) != s.server.URL+apps.PathStart {
 					t.Errorf("%s: %d, start at %s", method, a.status, a.header.Get(apps.HeaderStart))
 				}
 				s.checkIdentity(a, "", "")
 			}
-			b := s.enter(buyer)
-			s.checkIdentity(s.do(b, http.MethodGet, paths[0], nil, header...), string(s.person), "member")
+			b := s.newSignedInBrowser(appUserEmail)
+			s.checkIdentity(s.do(b, http.MethodGet, paths[0], nil, header...), string(s.appUserID), "member")
 		})
 	}
-	s.world.t = t
+	s.testEnv.t = t
 	for _, path := range paths {
-		for _, method := range methods {
+		for _, method := range proxyMethods {
 			a := s.do(s.browser(), method, path, nil)
 			if a.status != http.StatusUnauthorized {
 				t.Errorf("%s %s: %d", method, path, a.status)
@@ -149,77 +149,77 @@ func TestAttack50_forwardAuth(t *testing.T) {
 			s.checkIdentity(a, "", "")
 		}
 	}
-	s.spoofedCookies()
-	s.behindProxy()
+	s.checkSpoofedCookies()
+	s.checkHeadersBehindProxy()
 }
 
-// spoofedCookies: of the cookies only that with the session's full name counts.
-func (s *shop) spoofedCookies() {
-	s.world.t.Helper()
-	b := s.enter(buyer)
+// checkSpoofedCookies: of the cookies only that with the session's full name counts.
+func (s *appEnv) checkSpoofedCookies() {
+	s.testEnv.t.Helper()
+	b := s.newSignedInBrowser(appUserEmail)
 	session := s.cookies(b, "domicile_session")[0]
 	for _, name := range []string{"domicile_session", "__Host-Domicile_session", "__host-domicile_session", "__Secure-domicile_session"} {
 		a := s.do(s.browser(), http.MethodGet, apps.PathVerify, nil, "Cookie", name+"="+session.Value)
 		if a.status != http.StatusUnauthorized {
-			s.world.t.Errorf("cookie %s: %d", name, a.status)
+			s.testEnv.t.Errorf("cookie %s: %d", name, a.status)
 		}
 	}
 	for _, header := range []string{"Authorization", "X-Auth-Session", "X-Session"} {
 		a := s.do(s.browser(), http.MethodGet, apps.PathVerify, nil, header, "Bearer "+session.Value)
 		if a.status != http.StatusUnauthorized {
-			s.world.t.Errorf("the session's token in %s: %d", header, a.status)
+			s.testEnv.t.Errorf("the session's token in %s: %d", header, a.status)
 		}
 	}
 }
 
-// behindProxy: what reaches an application behind a proxy that copies our headers, as those of deploy/examples do.
-func (s *shop) behindProxy() {
-	s.world.t.Helper()
-	var reached http.Header
+// checkHeadersBehindProxy: what reaches an application behind a proxy that copies our headers, as those of deploy/examples do.
+func (s *appEnv) checkHeadersBehindProxy() {
+	s.testEnv.t.Helper()
+	var received http.Header
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		question, _ := http.NewRequestWithContext(r.Context(), http.MethodGet, s.server.URL+apps.PathVerify, nil)
-		question.Header = r.Header.Clone()
-		answer, err := s.server.Client().Do(question)
+		authReq, _ := http.NewRequestWithContext(r.Context(), http.MethodGet, s.server.URL+apps.PathVerify, nil)
+		authReq.Header = r.Header.Clone()
+		authResp, err := s.server.Client().Do(authReq)
 		if err != nil {
-			s.world.t.Error(err)
+			s.testEnv.t.Error(err)
 			return
 		}
-		answer.Body.Close()
+		authResp.Body.Close()
 		for _, name := range apps.Headers() {
-			r.Header[name] = answer.Header[name]
+			r.Header[name] = authResp.Header[name]
 		}
-		reached = r.Header
-		w.WriteHeader(answer.StatusCode)
+		received = r.Header
+		w.WriteHeader(authResp.StatusCode)
 	}))
 	defer proxy.Close()
-	session := s.cookies(s.enter(buyer), "domicile_session")[0]
-	request, err := http.NewRequestWithContext(s.world.t.Context(), http.MethodGet, proxy.URL+"/app/", nil)
+	session := s.cookies(s.newSignedInBrowser(appUserEmail), "domicile_session")[0]
+	request, err := http.NewRequestWithContext(s.testEnv.t.Context(), http.MethodGet, proxy.URL+"/app/", nil)
 	if err != nil {
-		s.world.t.Fatal(err)
+		s.testEnv.t.Fatal(err)
 	}
 	request.AddCookie(session)
 	for _, name := range apps.Headers() {
 		request.Header.Set(name, "spoofed")
 	}
-	answer, err := http.DefaultClient.Do(request)
+	resp, err := http.DefaultClient.Do(request)
 	if err != nil {
-		s.world.t.Fatal(err)
+		s.testEnv.t.Fatal(err)
 	}
-	answer.Body.Close()
-	for _, values := range maps.All(reached) {
+	resp.Body.Close()
+	for _, values := range maps.All(received) {
 		if slices.Contains(values, "spoofed") {
-			s.world.t.Errorf("a client's header passed: %v", reached)
+			s.testEnv.t.Errorf("a client's header passed: %v", received)
 		}
 	}
-	if reached.Get(apps.HeaderUser) != string(s.person) {
-		s.world.t.Errorf("the application hears of %q", reached.Get(apps.HeaderUser))
+	if received.Get(apps.HeaderUser) != string(s.appUserID) {
+		s.testEnv.t.Errorf("the application hears of %q", received.Get(apps.HeaderUser))
 	}
 }
 
-// TestForwardAuth_start: signing in ends where the person wanted to go, if that is ours or an application's, and else at home.
-func TestForwardAuth_start(t *testing.T) {
-	s := newShop(t, false)
-	signedIn := s.enter(buyer)
+// TestForwardAuth_redirectsOnlyToTrustedURLs: signing in ends where the person wanted to go, if that is ours or an application's, and else at home.
+func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
+	s := newAppEnv(t, false)
+	signedIn := s.newSignedInBrowser(appUserEmail)
 	long := "https://shop.example/" + strings.Repeat("x", 600)
 	for rd, want := range map[string]string{
 		"rd=/app/x":                                   "/app/x",
@@ -249,11 +249,11 @@ func TestForwardAuth_start(t *testing.T) {
 		}
 		b := s.browser()
 		a = s.get(b, apps.PathStart+"?"+rd)
-		at, err := url.Parse(a.header.Get("Location"))
-		if err != nil || a.status != http.StatusSeeOther || at.Path != "/login" {
-			t.Fatalf("%s: %d to %q", rd, a.status, at)
+		location, err := url.Parse(a.header.Get("Location"))
+		if err != nil || a.status != http.StatusSeeOther || location.Path != "/login" {
+			t.Fatalf("%s: %d to %q", rd, a.status, location)
 		}
-		if got := s.walk(b, s.callback(b, buyer, at.Query().Get("return_to"))); got != want {
+		if got := s.finalRedirectTarget(b, s.signInUntilCallback(b, appUserEmail, location.Query().Get("return_to"))); got != want {
 			t.Errorf("%s: after the sign-in to %q, want %q", rd, got, want)
 		}
 	}
@@ -261,15 +261,15 @@ func TestForwardAuth_start(t *testing.T) {
 	if start := a.header.Get(apps.HeaderStart); start != s.server.URL+apps.PathStart+"?rd="+url.QueryEscape("/app/x?a=1&b=2") {
 		t.Errorf("a proxy that puts its path behind ours is sent to %q", start)
 	}
-	s.ledger.Cut(true)
+	s.ledger.SetUnavailable(true)
 	if a := s.get(signedIn, apps.PathStart+"?rd=/app/"); a.status != http.StatusServiceUnavailable {
 		t.Errorf("cut off: %d", a.status)
 	}
 }
 
-// walk follows redirects among our own pages, and returns the last address.
-func (s *shop) walk(b *oidctest.Browser, address string) string {
-	s.world.t.Helper()
+// finalRedirectTarget follows redirects among our own pages, and returns the last address.
+func (s *appEnv) finalRedirectTarget(b *oidctest.Browser, address string) string {
+	s.testEnv.t.Helper()
 	for range 5 {
 		location := s.get(b, address).header.Get("Location")
 		if !strings.HasPrefix(location, apps.PathStart) && !strings.HasPrefix(location, "/login/back/") {

@@ -11,57 +11,57 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// leaving is a shop whose provider takes people back, a browser in it, and its ID token.
-func leaving(t *testing.T) (s *shop, b *oidctest.Browser, hint string) {
+// newAppLogoutEnv is a shop whose provider takes people back, a browser in it, and its ID token.
+func newAppLogoutEnv(t *testing.T) (s *appEnv, b *oidctest.Browser, hint string) {
 	t.Helper()
-	s = newShop(t, false)
-	s.tellsOfLogouts()
-	b = s.enter(buyer)
-	_, hint = s.buy(s.code(b))
+	s = newAppEnv(t, false)
+	s.registerLogoutURIs()
+	b = s.newSignedInBrowser(appUserEmail)
+	_, hint = s.redeemCode(s.obtainCode(b))
 	return s, b, hint
 }
 
-// farewell is the path of a logout request with a place to go to, but for the pairs.
-func farewell(hint string, pairs ...string) string {
-	return apps.PathLogout + "?" + altered(url.Values{
-		"id_token_hint": {hint}, "post_logout_redirect_uri": {shopBye}, "state": {"a&b"},
+// appLogoutPath is the path of a logout request with a place to go to, but for the pairs.
+func appLogoutPath(hint string, pairs ...string) string {
+	return apps.PathLogout + "?" + withOverrides(url.Values{
+		"id_token_hint": {hint}, "post_logout_redirect_uri": {shopLogoutURI}, "state": {"a&b"},
 	}, pairs...).Encode()
 }
 
-// departs checks that an answer leads to the provider's logout, with the session over here on both nodes.
-func (s *shop) departs(b *oidctest.Browser, a reply) *url.URL {
-	s.world.t.Helper()
-	at := mustURL(s.world.t, a.header.Get("Location"))
-	query := at.Query()
-	if a.status != http.StatusSeeOther || !strings.HasPrefix(at.String(), s.provider.Issuer()+"/logout?") ||
+// wantIdPLogoutRedirect checks that an answer leads to the provider's logout, with the session over here on both nodes.
+func (s *appEnv) wantIdPLogoutRedirect(b *oidctest.Browser, a reply) *url.URL {
+	s.testEnv.t.Helper()
+	location := mustURL(s.testEnv.t, a.header.Get("Location"))
+	query := location.Query()
+	if a.status != http.StatusSeeOther || !strings.HasPrefix(location.String(), s.provider.Issuer()+"/logout?") ||
 		query.Get("post_logout_redirect_uri") != s.server.URL+directory.PathSignedOut || query.Get("client_id") != "client-acme" ||
 		strings.Count(query.Get("id_token_hint"), ".") != 2 || len(query.Get("state")) < 43 {
-		s.world.t.Fatalf("%d to %s\n%s", a.status, at, a.body)
+		s.testEnv.t.Fatalf("%d to %s\n%s", a.status, location, a.body)
 	}
-	s.holds(b, false)
-	return at
+	s.wantSignedIn(b, false)
+	return location
 }
 
-// backFrom walks the provider's logout, and returns what the browser is answered when it is back.
-func (s *shop) backFrom(b *oidctest.Browser, at *url.URL) reply {
-	s.world.t.Helper()
+// completeIdPLogout walks the provider's logout, and returns what the browser is answered when it is back.
+func (s *appEnv) completeIdPLogout(b *oidctest.Browser, logoutURL *url.URL) reply {
+	s.testEnv.t.Helper()
 	b.StopAt = func(u *url.URL) bool { return u.Path == directory.PathSignedOut }
-	resp, _, err := b.SignIn(s.world.t.Context(), at.String(), "", "")
+	resp, _, err := b.SignIn(s.testEnv.t.Context(), logoutURL.String(), "", "")
 	b.StopAt = nil
 	if err != nil {
-		s.world.t.Fatal(err)
+		s.testEnv.t.Fatal(err)
 	}
-	s.turn.Store(1)
-	defer s.turn.Store(0)
+	s.activeNode.Store(1)
+	defer s.activeNode.Store(0)
 	return s.get(b, resp.Header.Get("Location"))
 }
 
-// TestApps_logoutAtProvider: a logout that an application begins goes on to the provider, and comes back, at any node, to the
+// TestApps_logoutContinuesAtIdP: a logout that an application begins goes on to the provider, and comes back, at any node, to the
 // application with its state.
-func TestApps_logoutAtProvider(t *testing.T) {
-	s, b, hint := leaving(t)
-	a := s.backFrom(b, s.departs(b, s.get(b, farewell(hint))))
-	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopBye+"&state=a%26b" {
+func TestApps_logoutContinuesAtIdP(t *testing.T) {
+	s, b, hint := newAppLogoutEnv(t)
+	a := s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint))))
+	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
 		t.Errorf("back: %d to %q", a.status, a.header.Get("Location"))
 	}
 	for _, name := range []string{"domicile_goodbye", "domicile_logout", "domicile_hint", "domicile_session"} {
@@ -70,34 +70,34 @@ func TestApps_logoutAtProvider(t *testing.T) {
 		}
 	}
 	// The provider's own session is over: it asks for the password.
-	at, _ := s.start(b, url.Values{"email": {buyer}})
-	if page, _, err := b.SignIn(t.Context(), at, buyer, "wrong"); err != nil || page.StatusCode != http.StatusUnauthorized {
+	idpURL, _ := s.startSignIn(b, url.Values{"email": {appUserEmail}})
+	if page, _, err := b.SignIn(t.Context(), idpURL, appUserEmail, "wrong"); err != nil || page.StatusCode != http.StatusUnauthorized {
 		t.Errorf("the provider answers %v, %v", page, err)
 	}
 }
 
-// TestApps_logoutConfirmed: so does one that the person confirms; and without an address of the application it ends here.
-func TestApps_logoutConfirmed(t *testing.T) {
-	s, b, _ := leaving(t)
-	answer := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopBye}}
-	a := s.backFrom(b, s.departs(b, s.do(b, http.MethodPost, apps.PathLogout, answer)))
-	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopBye {
+// TestApps_confirmedLogoutContinuesAtIdP: so does one that the person confirms; and without an address of the application it ends here.
+func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
+	s, b, _ := newAppLogoutEnv(t)
+	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}
+	a := s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.do(b, http.MethodPost, apps.PathLogout, form)))
+	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI {
 		t.Errorf("back: %d to %q", a.status, a.header.Get("Location"))
 	}
-	s, b, hint := leaving(t)
-	a = s.backFrom(b, s.departs(b, s.get(b, farewell(hint, "post_logout_redirect_uri", ""))))
+	s, b, hint := newAppLogoutEnv(t)
+	a = s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint, "post_logout_redirect_uri", ""))))
 	if a.status != http.StatusOK || !strings.Contains(a.body, "You are signed out") {
 		t.Errorf("back: %d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 	}
 }
 
-// TestApps_logoutReturns: a provider that leaves our state out is no obstacle; the state of another logout, a cookie that is not
+// TestApps_logoutValidatesReturnFromIdP: a provider that leaves our state out is no obstacle; the state of another logout, a cookie that is not
 // ours, and one that is left from before lead nowhere.
-func TestApps_logoutReturns(t *testing.T) {
+func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	t.Run("no state", func(t *testing.T) {
-		s, b, hint := leaving(t)
-		s.departs(b, s.get(b, farewell(hint)))
-		if a := s.get(b, directory.PathSignedOut); a.header.Get("Location") != shopBye+"&state=a%26b" {
+		s, b, hint := newAppLogoutEnv(t)
+		s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint)))
+		if a := s.get(b, directory.PathSignedOut); a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
 		if a := s.get(b, directory.PathSignedOut); a.status != http.StatusOK || a.header.Get("Location") != "" {
@@ -105,61 +105,61 @@ func TestApps_logoutReturns(t *testing.T) {
 		}
 	})
 	t.Run("other state", func(t *testing.T) {
-		s, b, hint := leaving(t)
-		s.departs(b, s.get(b, farewell(hint)))
+		s, b, hint := newAppLogoutEnv(t)
+		s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint)))
 		if a := s.get(b, directory.PathSignedOut+"?state=other"); a.status != http.StatusOK || a.header.Get("Location") != "" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
 	})
 	t.Run("planted", func(t *testing.T) {
-		s, b, _ := leaving(t)
-		b.SetCookies(s.appURL(), []*http.Cookie{{Name: "__Host-domicile_goodbye", Value: shopBye, Path: "/", Secure: true}})
+		s, b, _ := newAppLogoutEnv(t)
+		b.SetCookies(s.serverURL(), []*http.Cookie{{Name: "__Host-domicile_goodbye", Value: shopLogoutURI, Path: "/", Secure: true}})
 		if a := s.get(b, directory.PathSignedOut); a.status != http.StatusOK || a.header.Get("Location") != "" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
 	})
 	t.Run("left from before", func(t *testing.T) {
-		s, b, hint := leaving(t)
-		s.departs(b, s.get(b, farewell(hint))) // and never comes back
-		at, _ := s.start(b, url.Values{"email": {buyer}})
-		if a := s.get(b, s.authorize(b, at, buyer)); a.status != http.StatusSeeOther {
+		s, b, hint := newAppLogoutEnv(t)
+		s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint))) // and never comes back
+		idpURL, _ := s.startSignIn(b, url.Values{"email": {appUserEmail}})
+		if a := s.get(b, s.authenticateAtIdP(b, idpURL, appUserEmail)); a.status != http.StatusSeeOther {
 			t.Fatalf("the next sign-in: %d", a.status)
 		}
-		a := s.backFrom(b, s.departs(b, s.do(b, http.MethodPost, "/logout", nil)))
+		a := s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.do(b, http.MethodPost, "/logout", nil)))
 		if a.status != http.StatusOK || a.header.Get("Location") != "" {
 			t.Errorf("the person's own logout: %d to %q", a.status, a.header.Get("Location"))
 		}
 	})
 }
 
-// TestApps_logoutWithoutProvider: where the provider has no logout, or cannot be asked, the browser goes to the application at
+// TestApps_logoutSkipsIdPIfUnavailable: where the provider has no logout, or cannot be asked, the browser goes to the application at
 // once; so does one whose way there fits no cookie.
-func TestApps_logoutWithoutProvider(t *testing.T) {
-	straight := func(s *shop, b *oidctest.Browser, hint string) {
+func TestApps_logoutSkipsIdPIfUnavailable(t *testing.T) {
+	wantDirectRedirect := func(s *appEnv, b *oidctest.Browser, hint string) {
 		t.Helper()
-		a := s.get(b, farewell(hint))
-		if a.status != http.StatusSeeOther || a.header.Get("Location") != shopBye+"&state=a%26b" {
+		a := s.get(b, appLogoutPath(hint))
+		if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
-		s.holds(b, false)
+		s.wantSignedIn(b, false)
 	}
-	s := newShop(t, false)
-	s.script("", oidctest.EndSessionNotAnnounced)
-	b := s.enter(buyer)
-	_, hint := s.buy(s.code(b))
-	straight(s, b, hint)
+	s := newAppEnv(t, false)
+	s.configureIdP("", oidctest.EndSessionNotAnnounced)
+	b := s.newSignedInBrowser(appUserEmail)
+	_, hint := s.redeemCode(s.obtainCode(b))
+	wantDirectRedirect(s, b, hint)
 
-	s, b, hint = leaving(t)
+	s, b, hint = newAppLogoutEnv(t)
 	s.provider.Close()
-	s.nodes[0] = s.node() // it has no document yet
-	straight(s, b, hint)
+	s.nodes[0] = s.newNode() // it has no document yet
+	wantDirectRedirect(s, b, hint)
 
-	s, b, hint = leaving(t)
-	far := "https://shop.example/" + strings.Repeat("p", 1900)
-	s.register("shop", shopSecret, "", far)
-	a := s.get(b, farewell(hint, "post_logout_redirect_uri", far, "state", strings.Repeat("s", 2000)))
-	if !strings.HasPrefix(a.header.Get("Location"), far+"?state=sss") {
+	s, b, hint = newAppLogoutEnv(t)
+	longURI := "https://shop.example/" + strings.Repeat("p", 1900)
+	s.registerApp("shop", shopSecret, "", longURI)
+	a := s.get(b, appLogoutPath(hint, "post_logout_redirect_uri", longURI, "state", strings.Repeat("s", 2000)))
+	if !strings.HasPrefix(a.header.Get("Location"), longURI+"?state=sss") {
 		t.Errorf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 	}
-	s.holds(b, false)
+	s.wantSignedIn(b, false)
 }

@@ -20,13 +20,13 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// stock returns the stock libraries of an application, as they come.
-func (s *shop) stock(style oauth2.AuthStyle) (context.Context, *oidc.Provider, *oauth2.Config) {
-	s.world.t.Helper()
-	ctx := oidc.ClientContext(s.world.t.Context(), s.server.Client())
+// newStandardClient returns the stock libraries of an application, as they come.
+func (s *appEnv) newStandardClient(style oauth2.AuthStyle) (context.Context, *oidc.Provider, *oauth2.Config) {
+	s.testEnv.t.Helper()
+	ctx := oidc.ClientContext(s.testEnv.t.Context(), s.server.Client())
 	provider, err := oidc.NewProvider(ctx, s.server.URL+"/oidc")
 	if err != nil {
-		s.world.t.Fatal(err)
+		s.testEnv.t.Fatal(err)
 	}
 	endpoint := provider.Endpoint()
 	endpoint.AuthStyle = style
@@ -36,29 +36,29 @@ func (s *shop) stock(style oauth2.AuthStyle) (context.Context, *oidc.Provider, *
 	}
 }
 
-// TestApps_stockClient: the stock libraries sign somebody in, who first has to sign in to the region, on two nodes in turn; they
+// TestApps_worksWithStandardClientLibraries: the stock libraries sign somebody in, who first has to sign in to the region, on two nodes in turn; they
 // check the ID token with the published keys, and ask userinfo.
-func TestApps_stockClient(t *testing.T) {
+func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
 		t.Run(name, func(t *testing.T) {
-			s := newShop(t, false)
-			ctx, provider, config := s.stock(style)
+			s := newAppEnv(t, false)
+			ctx, provider, config := s.newStandardClient(style)
 			b, verifier := s.browser(), oauth2.GenerateVerifier()
 			page := s.get(b, config.AuthCodeURL("the state", oauth2.S256ChallengeOption(verifier), oidc.Nonce("the nonce")))
-			at, err := url.Parse(page.header.Get("Location"))
-			if err != nil || page.status != http.StatusSeeOther || at.Path != "/login" {
-				t.Fatalf("%d to %v", page.status, at)
+			loginURL, err := url.Parse(page.header.Get("Location"))
+			if err != nil || page.status != http.StatusSeeOther || loginURL.Path != "/login" {
+				t.Fatalf("%d to %v", page.status, loginURL)
 			}
-			s.turn.Store(1)
-			back := s.get(b, s.callback(b, buyer, at.Query().Get("return_to")))
-			s.turn.Store(0)
+			s.activeNode.Store(1)
+			back := s.get(b, s.signInUntilCallback(b, appUserEmail, loginURL.Query().Get("return_to")))
+			s.activeNode.Store(0)
 			back = s.get(b, back.header.Get("Location"))
-			if location := back.header.Get("Location"); location != at.Query().Get("return_to") {
+			if location := back.header.Get("Location"); location != loginURL.Query().Get("return_to") {
 				t.Fatalf("after the sign-in to %q", location)
 			}
-			told := s.told(s.get(b, back.header.Get("Location")))
-			s.turn.Store(1)
-			token, err := config.Exchange(ctx, told.Get("code"), oauth2.VerifierOption(verifier))
+			params := s.appCallbackParams(s.get(b, back.header.Get("Location")))
+			s.activeNode.Store(1)
+			token, err := config.Exchange(ctx, params.Get("code"), oauth2.VerifierOption(verifier))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -67,27 +67,27 @@ func TestApps_stockClient(t *testing.T) {
 			}
 			raw, _ := token.Extra("id_token").(string)
 			id, err := provider.Verifier(&oidc.Config{ClientID: string(s.app)}).Verify(ctx, raw)
-			if err != nil || id.Nonce != "the nonce" || id.Subject != string(s.person) {
+			if err != nil || id.Nonce != "the nonce" || id.Subject != string(s.appUserID) {
 				t.Fatalf("%+v, %v", id, err)
 			}
 			if err := id.VerifyAccessToken(token.AccessToken); err != nil {
 				t.Error(err)
 			}
 			info, err := provider.UserInfo(ctx, config.TokenSource(ctx, token))
-			if err != nil || info.Subject != id.Subject || info.Email != buyer || !info.EmailVerified {
+			if err != nil || info.Subject != id.Subject || info.Email != appUserEmail || !info.EmailVerified {
 				t.Errorf("%+v, %v", info, err)
 			}
-			if _, err := config.Exchange(ctx, told.Get("code"), oauth2.VerifierOption(verifier)); err == nil {
+			if _, err := config.Exchange(ctx, params.Get("code"), oauth2.VerifierOption(verifier)); err == nil {
 				t.Error("the code buys twice")
 			}
 		})
 	}
 }
 
-// TestApps_metadata: what is announced is there, and scripts of other sites may read it.
-func TestApps_metadata(t *testing.T) {
-	s := newShop(t, false)
-	a := s.backend(http.MethodGet, apps.PathMetadata, nil)
+// TestApps_advertisedEndpointsExist: what is announced is there, and scripts of other sites may read it.
+func TestApps_advertisedEndpointsExist(t *testing.T) {
+	s := newAppEnv(t, false)
+	a := s.doFromBackend(http.MethodGet, apps.PathMetadata, nil)
 	var doc map[string]any
 	if err := json.Unmarshal([]byte(a.body), &doc); err != nil || a.status != http.StatusOK {
 		t.Fatalf("%d %s", a.status, a.body)
@@ -96,74 +96,74 @@ func TestApps_metadata(t *testing.T) {
 		!strings.HasPrefix(a.header.Get("Cache-Control"), "public") {
 		t.Errorf("%v %v", doc["issuer"], a.header)
 	}
-	for _, member := range []string{"authorization_endpoint", "token_endpoint", "userinfo_endpoint", "end_session_endpoint", "jwks_uri"} {
-		address, _ := doc[member].(string)
+	for _, field := range []string{"authorization_endpoint", "token_endpoint", "userinfo_endpoint", "end_session_endpoint", "jwks_uri"} {
+		address, _ := doc[field].(string)
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			if a := s.backend(method, address, url.Values{}); a.status == http.StatusNotFound || a.status >= 500 {
+			if a := s.doFromBackend(method, address, url.Values{}); a.status == http.StatusNotFound || a.status >= 500 {
 				t.Errorf("%s %s: %d", method, address, a.status)
 			}
 		}
 	}
 	for _, path := range []string{apps.PathToken, apps.PathUserinfo} {
-		a := s.backend(http.MethodOptions, path, nil, "Origin", "https://spa.example", "Access-Control-Request-Method", "POST")
+		a := s.doFromBackend(http.MethodOptions, path, nil, "Origin", "https://spa.example", "Access-Control-Request-Method", "POST")
 		if a.status != http.StatusNoContent || a.header.Get("Access-Control-Allow-Headers") == "" || a.header.Get("Access-Control-Allow-Credentials") != "" {
 			t.Errorf("%s: %d %v", path, a.status, a.header)
 		}
 	}
 	// The authorization server for identity providers is another issuer.
-	if other := s.backend(http.MethodGet, "/.well-known/oauth-authorization-server", nil); strings.Contains(other.body, "/oidc") {
+	if other := s.doFromBackend(http.MethodGet, "/.well-known/oauth-authorization-server", nil); strings.Contains(other.body, "/oidc") {
 		t.Errorf("the issuers meet: %s", other.body)
 	}
 }
 
-// TestApps_codeOnTwoNodesAtOnce: a code buys once in the region.
-func TestApps_codeOnTwoNodesAtOnce(t *testing.T) {
-	s := newShop(t, false)
-	code := s.code(s.enter(buyer))
+// TestApps_codeIsRedeemedOnceAcrossNodes: a code buys once in the region.
+func TestApps_codeIsRedeemedOnceAcrossNodes(t *testing.T) {
+	s := newAppEnv(t, false)
+	code := s.obtainCode(s.newSignedInBrowser(appUserEmail))
 	statuses := make([]int, 20)
-	var work sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range statuses {
-		work.Go(func() {
-			request, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, s.server.URL+apps.PathToken, strings.NewReader(buying(code).Encode()))
+		wg.Go(func() {
+			request, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, s.server.URL+apps.PathToken, strings.NewReader(tokenRequestForm(code).Encode()))
 			request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-			answer := httptest.NewRecorder()
-			s.nodes[i%2].ServeHTTP(answer, request)
-			statuses[i] = answer.Code
+			recorder := httptest.NewRecorder()
+			s.nodes[i%2].ServeHTTP(recorder, request)
+			statuses[i] = recorder.Code
 		})
 	}
-	work.Wait()
+	wg.Wait()
 	slices.Sort(statuses)
 	if statuses[0] != http.StatusOK || statuses[1] != http.StatusBadRequest || statuses[19] != http.StatusBadRequest {
 		t.Errorf("statuses %v", statuses)
 	}
 }
 
-// TestApps_token: errors are those of RFC 6749 §5.2, in JSON, and kept by nobody.
-func TestApps_token(t *testing.T) {
-	s := newShop(t, false)
-	b := s.enter(buyer)
-	s.register("other", shopSecret, "", shopCallback)
+// TestApps_tokenEndpointReturnsOAuthErrors: errors are those of RFC 6749 §5.2, in JSON, and kept by nobody.
+func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
+	s := newAppEnv(t, false)
+	b := s.newSignedInBrowser(appUserEmail)
+	s.registerApp("other", shopSecret, "", shopCallback)
 	for name, test := range map[string]struct {
 		form   url.Values
 		status int
 		code   authserver.Code
 	}{
-		"replay":          {buying(s.used(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"no verifier":     {buying(s.code(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"wrong verifier":  {buying(s.code(b), "code_verifier", shopChallenge), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"other client":    {buying(s.code(b), "client_id", "other"), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"other redirect":  {buying(s.code(b), "redirect_uri", "https://evil.example/"), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"wrong secret":    {buying(s.code(b), "client_secret", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"unknown client":  {buying(s.code(b), "client_id", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"unknown grant":   {buying(s.code(b), "grant_type", "password"), http.StatusBadRequest, authserver.CodeUnsupportedGrant},
+		"replay":          {tokenRequestForm(s.redeemedCode(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"no verifier":     {tokenRequestForm(s.obtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"wrong verifier":  {tokenRequestForm(s.obtainCode(b), "code_verifier", shopChallenge), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"other client":    {tokenRequestForm(s.obtainCode(b), "client_id", "other"), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"other redirect":  {tokenRequestForm(s.obtainCode(b), "redirect_uri", "https://evil.example/"), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"wrong secret":    {tokenRequestForm(s.obtainCode(b), "client_secret", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"unknown client":  {tokenRequestForm(s.obtainCode(b), "client_id", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"unknown grant":   {tokenRequestForm(s.obtainCode(b), "grant_type", "password"), http.StatusBadRequest, authserver.CodeUnsupportedGrant},
 		"empty form":      {url.Values{}, http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"huge":            {buying(strings.Repeat("x", 70_000)), http.StatusRequestEntityTooLarge, authserver.CodeInvalidRequest},
-		"a long time ago": {buying("x"), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"huge":            {tokenRequestForm(strings.Repeat("x", 70_000)), http.StatusRequestEntityTooLarge, authserver.CodeInvalidRequest},
+		"a long time ago": {tokenRequestForm("x"), http.StatusBadRequest, authserver.CodeInvalidGrant},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := s.backend(http.MethodPost, apps.PathToken, test.form)
-			var fault struct{ Error, ErrorDescription string }
-			if err := json.Unmarshal([]byte(a.body), &fault); err != nil || a.status != test.status || fault.Error != string(test.code) {
+			a := s.doFromBackend(http.MethodPost, apps.PathToken, test.form)
+			var oauthErr struct{ Error, ErrorDescription string }
+			if err := json.Unmarshal([]byte(a.body), &oauthErr); err != nil || a.status != test.status || oauthErr.Error != string(test.code) {
 				t.Errorf("%d %s, want %d %s", a.status, a.body, test.status, test.code)
 			}
 			if a.header.Get("Cache-Control") != "no-store" || a.header.Get("Content-Type") != "application/json" {
@@ -174,76 +174,78 @@ func TestApps_token(t *testing.T) {
 			}
 		})
 	}
-	if a := s.backend(http.MethodPost, apps.PathToken, buying("x"), "Content-Type", "application/json"); a.status != http.StatusBadRequest {
+	if a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm("x"), "Content-Type", "application/json"); a.status != http.StatusBadRequest {
 		t.Errorf("JSON: %d", a.status)
 	}
-	if a := s.backend(http.MethodGet, apps.PathToken+"?"+buying(s.code(b)).Encode(), nil); a.status != http.StatusMethodNotAllowed {
+	if a := s.doFromBackend(http.MethodGet, apps.PathToken+"?"+tokenRequestForm(s.obtainCode(b)).Encode(), nil); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("GET: %d", a.status)
 	}
-	s.ledger.Cut(true)
-	if a := s.backend(http.MethodPost, apps.PathToken, buying("x")); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
+	s.ledger.SetUnavailable(true)
+	if a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm("x")); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
 		t.Errorf("cut off: %d %v", a.status, a.header)
 	}
 }
 
-// used returns a code that was used.
-func (s *shop) used(b *oidctest.Browser) string {
-	code := s.code(b)
-	s.buy(code)
+// redeemedCode returns a code that was used.
+func (s *appEnv) redeemedCode(b *oidctest.Browser) string {
+	code := s.obtainCode(b)
+	s.redeemCode(code)
 	return code
 }
 
-// buy returns the access token and the ID token for a code.
-func (s *shop) buy(code string) (access, id string) {
-	s.world.t.Helper()
-	a := s.backend(http.MethodPost, apps.PathToken, buying(code))
-	var answer struct {
+// redeemCode returns the access token and the ID token for a code.
+func (s *appEnv) redeemCode(code string) (access, id string) {
+	s.testEnv.t.Helper()
+	a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code))
+	var tokens struct {
 		Access string `json:"access_token"`
 		ID     string `json:"id_token"`
 	}
-	if err := json.Unmarshal([]byte(a.body), &answer); err != nil || a.status != http.StatusOK {
-		s.world.t.Fatalf("%d %s", a.status, a.body)
+	if err := json.Unmarshal([]byte(a.body), &tokens); err != nil || a.status != http.StatusOK {
+		s.testEnv.t.Fatalf("%d %s", a.status, a.body)
 	}
-	return answer.Access, answer.ID
+	return tokens.Access, tokens.ID
 }
 
-// TestApps_accessTokenAfterDeactivation: a leaver's access token ends with the command that deactivates; a node that cannot know
+// TestApps_deactivationRevokesAccessToken: a leaver's access token ends with the command that deactivates; a node that cannot know
 // answers 503 and never 401.
-func TestApps_accessTokenAfterDeactivation(t *testing.T) {
-	s := newShop(t, false)
-	access, _ := s.buy(s.code(s.enter(buyer)))
-	ask := func(header ...string) reply { return s.backend(http.MethodGet, apps.PathUserinfo, nil, header...) }
+func TestApps_deactivationRevokesAccessToken(t *testing.T) {
+	s := newAppEnv(t, false)
+	access, _ := s.redeemCode(s.obtainCode(s.newSignedInBrowser(appUserEmail)))
+	getUserinfo := func(header ...string) reply {
+		return s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, header...)
+	}
 	bearer := []string{"Authorization", "Bearer " + access}
-	if a := ask(bearer...); a.status != http.StatusOK || !strings.Contains(a.body, `"sub":"`+string(s.person)+`"`) {
+	if a := getUserinfo(bearer...); a.status != http.StatusOK || !strings.Contains(a.body, `"sub":"`+string(s.appUserID)+`"`) {
 		t.Errorf("%d %s", a.status, a.body)
 	}
-	s.ledger.Cut(true)
-	if a := ask(bearer...); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
+	s.ledger.SetUnavailable(true)
+	if a := getUserinfo(bearer...); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
 		t.Errorf("cut off: %d", a.status)
 	}
-	s.ledger.Cut(false)
-	s.deactivate()
-	for s.turn.Store(0); s.turn.Load() < 2; s.turn.Add(1) {
-		if a := ask(bearer...); a.status != http.StatusUnauthorized || !strings.Contains(a.header.Get("WWW-Authenticate"), `error="invalid_token"`) {
-			t.Errorf("node %d: %d %v", s.turn.Load(), a.status, a.header)
+	s.ledger.SetUnavailable(false)
+	s.deactivateAppUser()
+	for s.activeNode.Store(0); s.activeNode.Load() < 2; s.activeNode.Add(1) {
+		if a := getUserinfo(bearer...); a.status != http.StatusUnauthorized || !strings.Contains(a.header.Get("WWW-Authenticate"), `error="invalid_token"`) {
+			t.Errorf("node %d: %d %v", s.activeNode.Load(), a.status, a.header)
 		}
 	}
-	s.turn.Store(0)
-	if a := ask(); a.status != http.StatusUnauthorized || a.header.Get("WWW-Authenticate") != `Bearer realm="domicile"` {
+	s.activeNode.Store(0)
+	if a := getUserinfo(); a.status != http.StatusUnauthorized || a.header.Get("WWW-Authenticate") != `Bearer realm="domicile"` {
 		t.Errorf("without a token: %d %v", a.status, a.header)
 	}
 }
 
-// TestApps_pages: what is wrong before application and address are certain is for the person, in fixed words.
-func TestApps_pages(t *testing.T) {
-	s := newShop(t, false)
-	b := s.enter(buyer)
+// TestApps_showsErrorPageUntilRedirectURIIsValidated: what is wrong before application and address are certain is for the person, in fixed words.
+func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
+	s := newAppEnv(t, false)
+	b := s.newSignedInBrowser(appUserEmail)
 	for name, path := range map[string]string{
-		"no application":    s.asking("client_id", "nobody"),
-		"no redirect":       s.asking("redirect_uri", ""),
-		"foreign redirect":  s.asking("redirect_uri", "https://evil.example/<script>"),
-		"given twice":       s.asking() + "&state=2",
-		"not readable":      s.asking() + "&%zz=1",
+		"no application":    s.authorizePath("client_id", "nobody"),
+		"no redirect":       s.authorizePath("redirect_uri", ""),
+		"foreign redirect":  s.authorizePath("redirect_uri", "https://evil.example/<script>"),
+		"given twice":       s.authorizePath() + "&state=2",
+		"not readable":      s.authorizePath() + "&%zz=1",
 		"waits for nothing": apps.PathAuthorize + "?resume=abcdefghijkl",
 		"odd resume":        apps.PathAuthorize + "?resume=" + url.QueryEscape(`"; Path=/ <script>`),
 	} {
@@ -257,28 +259,28 @@ func TestApps_pages(t *testing.T) {
 			}
 		})
 	}
-	if told := s.told(s.get(b, s.asking("code_challenge", ""))); told.Get("error") != "invalid_request" || told.Get("code") != "" {
-		t.Errorf("without PKCE: %v", told)
+	if params := s.appCallbackParams(s.get(b, s.authorizePath("code_challenge", ""))); params.Get("error") != "invalid_request" || params.Get("code") != "" {
+		t.Errorf("without PKCE: %v", params)
 	}
-	if told := s.told(s.get(s.browser(), s.asking("prompt", "none"))); told.Get("error") != "login_required" {
-		t.Errorf("prompt=none without a session: %v", told)
+	if params := s.appCallbackParams(s.get(s.browser(), s.authorizePath("prompt", "none"))); params.Get("error") != "login_required" {
+		t.Errorf("prompt=none without a session: %v", params)
 	}
-	s.ledger.Cut(true)
-	if a := s.get(b, s.asking()); a.status != http.StatusServiceUnavailable || a.header.Get("Refresh") == "" {
+	s.ledger.SetUnavailable(true)
+	if a := s.get(b, s.authorizePath()); a.status != http.StatusServiceUnavailable || a.header.Get("Refresh") == "" {
 		t.Errorf("cut off: %d", a.status)
 	}
 }
 
-// TestApps_authorizeByPost: a form of another site comes without the session cookie, so it is asked again with GET.
-func TestApps_authorizeByPost(t *testing.T) {
-	s := newShop(t, false)
-	_, query, _ := strings.Cut(s.asking(), "?")
+// TestApps_redirectsAuthorizePostToGet: a form of another site comes without the session cookie, so it is asked again with GET.
+func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
+	s := newAppEnv(t, false)
+	_, query, _ := strings.Cut(s.authorizePath(), "?")
 	form, _ := url.ParseQuery(query)
 	a := s.do(s.browser(), http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.example")
-	if a.status != http.StatusSeeOther || a.header.Get("Location") != s.asking() {
+	if a.status != http.StatusSeeOther || a.header.Get("Location") != s.authorizePath() {
 		t.Fatalf("%d to %s", a.status, a.header.Get("Location"))
 	}
-	if s.code(s.enter(buyer)) == "" {
+	if s.obtainCode(s.newSignedInBrowser(appUserEmail)) == "" {
 		t.Error("no code")
 	}
 	form.Set("state", strings.Repeat("s", 20_000))
@@ -287,53 +289,53 @@ func TestApps_authorizeByPost(t *testing.T) {
 	}
 }
 
-// TestApps_logout: with an ID token of the session the person is signed out and sent on; without one they are asked, and only our
+// TestApps_logoutRequiresHintOrConfirmation: with an ID token of the session the person is signed out and sent on; without one they are asked, and only our
 // own page may answer.
-func TestApps_logout(t *testing.T) {
-	s := newShop(t, false)
-	leave := func(pairs ...string) string {
-		return apps.PathLogout + "?" + altered(url.Values{"post_logout_redirect_uri": {shopBye}, "state": {"a&b"}}, pairs...).Encode()
+func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
+	s := newAppEnv(t, false)
+	logoutURL := func(pairs ...string) string {
+		return apps.PathLogout + "?" + withOverrides(url.Values{"post_logout_redirect_uri": {shopLogoutURI}, "state": {"a&b"}}, pairs...).Encode()
 	}
-	open := func(b *oidctest.Browser) bool { status, _ := s.session(b); return status == http.StatusOK }
+	isSignedIn := func(b *oidctest.Browser) bool { status, _ := s.session(b); return status == http.StatusOK }
 
-	b := s.enter(buyer)
-	_, hint := s.buy(s.code(b))
-	s.departs(b, s.get(b, leave("id_token_hint", hint)))
+	b := s.newSignedInBrowser(appUserEmail)
+	_, hint := s.redeemCode(s.obtainCode(b))
+	s.wantIdPLogoutRedirect(b, s.get(b, logoutURL("id_token_hint", hint)))
 
-	b = s.enter(buyer)
+	b = s.newSignedInBrowser(appUserEmail)
 	for _, values := range [][]string{{"client_id", "shop"}, {"id_token_hint", hint}} {
-		a := s.get(b, leave(values...))
-		if a.status != http.StatusOK || !strings.Contains(a.body, "Sign out?") || !strings.Contains(a.body, "The &lt;shop&gt;") || !open(b) {
+		a := s.get(b, logoutURL(values...))
+		if a.status != http.StatusOK || !strings.Contains(a.body, "Sign out?") || !strings.Contains(a.body, "The &lt;shop&gt;") || !isSignedIn(b) {
 			t.Errorf("%v: %d\n%s", values, a.status, a.body)
 		}
 	}
-	answer := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopBye}}
-	a := s.do(b, http.MethodPost, apps.PathLogout, answer, "Sec-Fetch-Site", "cross-site")
-	if a.status != http.StatusForbidden || !open(b) {
+	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}
+	a := s.do(b, http.MethodPost, apps.PathLogout, form, "Sec-Fetch-Site", "cross-site")
+	if a.status != http.StatusForbidden || !isSignedIn(b) {
 		t.Errorf("another site confirms: %d", a.status)
 	}
 	a = s.do(b, http.MethodPost, apps.PathLogout, url.Values{"client_id": {"shop"}}, "Sec-Fetch-Site", "cross-site")
-	if a.status != http.StatusSeeOther || !strings.HasPrefix(a.header.Get("Location"), apps.PathLogout+"?") || !open(b) {
+	if a.status != http.StatusSeeOther || !strings.HasPrefix(a.header.Get("Location"), apps.PathLogout+"?") || !isSignedIn(b) {
 		t.Errorf("a form of the application: %d to %s", a.status, a.header.Get("Location"))
 	}
-	answer.Set("post_logout_redirect_uri", "https://evil.example/")
-	if a = s.do(b, http.MethodPost, apps.PathLogout, answer); a.status != http.StatusBadRequest || !open(b) {
+	form.Set("post_logout_redirect_uri", "https://evil.example/")
+	if a = s.do(b, http.MethodPost, apps.PathLogout, form); a.status != http.StatusBadRequest || !isSignedIn(b) {
 		t.Errorf("to another site: %d", a.status)
 	}
-	answer.Set("post_logout_redirect_uri", shopBye)
-	s.departs(b, s.do(b, http.MethodPost, apps.PathLogout, answer))
+	form.Set("post_logout_redirect_uri", shopLogoutURI)
+	s.wantIdPLogoutRedirect(b, s.do(b, http.MethodPost, apps.PathLogout, form))
 	if a = s.get(b, apps.PathLogout); a.status != http.StatusSeeOther || a.header.Get("Location") != "/logout" {
 		t.Errorf("nobody is signed in: %d to %s", a.status, a.header.Get("Location"))
 	}
 }
 
-// TestApps_keyRotation: an application that keeps the key set for as long as it may never meets a signature that it cannot check.
-func TestApps_keyRotation(t *testing.T) {
-	s := newShop(t, false)
-	ctx, provider, _ := s.stock(oauth2.AuthStyleInParams)
+// TestApps_publishesNewKeyBeforeUsingIt: an application that keeps the key set for as long as it may never meets a signature that it cannot check.
+func TestApps_publishesNewKeyBeforeUsingIt(t *testing.T) {
+	s := newAppEnv(t, false)
+	ctx, provider, _ := s.newStandardClient(oauth2.AuthStyleInParams)
 	check := func(verifier *oidc.IDTokenVerifier) string {
 		t.Helper()
-		_, raw := s.buy(s.code(s.enter(buyer)))
+		_, raw := s.redeemCode(s.obtainCode(s.newSignedInBrowser(appUserEmail)))
 		if _, err := verifier.Verify(ctx, raw); err != nil {
 			t.Error(err)
 		}
@@ -343,7 +345,7 @@ func TestApps_keyRotation(t *testing.T) {
 	config := &oidc.Config{ClientID: string(s.app), Now: s.ledger.Now}
 	old := check(provider.Verifier(config))
 	s.ledger.Advance(30 * 24 * time.Hour)
-	s.signingKey()
+	s.addSigningKey()
 	if check(provider.Verifier(config)) != old {
 		t.Error("the new key signs at once")
 	}
@@ -354,18 +356,18 @@ func TestApps_keyRotation(t *testing.T) {
 	}
 }
 
-// TestAttack57_applications: no code, token, secret or address of a person is in our logs.
-func TestAttack57_applications(t *testing.T) {
-	s := newShop(t, false)
-	b := s.enter(buyer)
-	code := s.told(s.clicks(b, s.asks(b, "login_hint", "canary@acme.example"), "Continue as "+buyer)).Get("code")
-	access, id := s.buy(code)
-	s.backend(http.MethodPost, apps.PathToken, buying(code))
-	s.backend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
+// TestAttack57_applicationFlowsLogNoSensitiveData: no code, token, secret or address of a person is in our logs.
+func TestAttack57_applicationFlowsLogNoSensitiveData(t *testing.T) {
+	s := newAppEnv(t, false)
+	b := s.newSignedInBrowser(appUserEmail)
+	code := s.appCallbackParams(s.clickLink(b, s.requestAuthorization(b, "login_hint", "canary@acme.example"), "Continue as "+appUserEmail)).Get("code")
+	access, id := s.redeemCode(code)
+	s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code))
+	s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
 	s.get(b, apps.PathLogout+"?id_token_hint="+id)
 	s.get(b, apps.PathVerify)
 	for name, canary := range map[string]string{
-		"code": code, "access token": access, "ID token": id, "secret": shopSecret, "address": buyer, "hint": "canary@acme.example",
+		"code": code, "access token": access, "ID token": id, "secret": shopSecret, "address": appUserEmail, "hint": "canary@acme.example",
 		"verifier": shopVerifier, "name": "Person <",
 	} {
 		if strings.Contains(s.logs.String(), canary) {

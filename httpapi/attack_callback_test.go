@@ -10,53 +10,53 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// share moves a tenant to the shared redirect URI.
-func (x *tenant) share(namesIssuer bool) {
-	x.world.t.Helper()
+// useSharedRedirect moves a tenant to the shared redirect URI.
+func (x *tenant) useSharedRedirect(namesIssuer bool) {
+	x.env.t.Helper()
 	x.settings.SharedRedirect, x.settings.NamesIssuer = true, namesIssuer
-	x.connect(true)
+	x.putConnection(true)
 	x.provider.SetClient(oidctest.Client{
-		ID: "client-" + x.slug, Secret: "client secret of " + x.slug, RedirectURIs: []string{x.world.server.URL + "/signin-oidc"},
+		ID: "client-" + x.slug, Secret: "client secret of " + x.slug, RedirectURIs: []string{x.env.server.URL + "/signin-oidc"},
 	})
 }
 
-// asked is how often a provider was asked with a code or for what a code buys.
-func (x *tenant) asked() int {
+// countTokenAndUserinfoCalls is how often a provider was asked with a code or for what a code buys.
+func (x *tenant) countTokenAndUserinfoCalls() int {
 	return x.provider.Count(oidctest.EndpointToken) + x.provider.Count(oidctest.EndpointUserinfo)
 }
 
-// TestAttack15_mixUpAtSharedAddress: acme and evil share the redirect URI. Evil's authorization endpoint sends a victim on to
+// TestAttack15_mixUpAtSharedRedirectURI: acme and evil share the redirect URI. Evil's authorization endpoint sends a victim on to
 // acme's provider, with acme's client id; that one gives a code, and says in its answer who it is. The code belongs to a sign-in
 // with evil, and is sent neither there nor anywhere else.
-func TestAttack15_mixUpAtSharedAddress(t *testing.T) {
+func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 	for name, test := range map[string]struct {
-		named  bool // evil had to name itself when it was connected
-		faults []oidctest.Fault
+		advertisedIss bool // evil had to name itself when it was connected
+		faults        []oidctest.Fault
 	}{
 		"evil announces to name itself": {true, nil},
 		"evil falls silent":             {true, []oidctest.Fault{oidctest.IssNotSupported}},
 		"evil never named itself":       {false, []oidctest.Fault{oidctest.IssNotSupported}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, false)
-			acme, evil := w.tenant("acme", "acme.example"), w.tenant("evil", "evil.example")
-			acme.both("sub-alice", "alice@acme.example")
-			acme.share(true)
-			evil.share(test.named)
+			w := newTestEnv(t, false)
+			acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+			acme.addProvisionedUser("sub-alice", "alice@acme.example")
+			acme.useSharedRedirect(true)
+			evil.useSharedRedirect(test.advertisedIss)
 			evil.provider.Script(oidctest.Faults{Lasting: append(test.faults, oidctest.DiscoveryForeign), Foreign: acme.provider.Issuer()})
 			victim := w.browser()
-			sent, _ := w.lure(victim, "evil")
+			sent, _ := w.startOrgSignIn(victim, "evil")
 			if !strings.HasPrefix(sent.String(), acme.provider.Issuer()+"/") || sent.Query().Get("redirect_uri") != w.server.URL+"/signin-oidc" {
 				t.Fatalf("the victim was sent to %s", sent)
 			}
-			callback := w.authorize(victim, rewritten(sent, "client_id", "client-acme"), "alice@acme.example")
-			answer := mustURL(t, callback).Query()
-			if answer.Get("code") == "" || answer.Get("iss") != acme.provider.Issuer() || answer.Get("state") != sent.Query().Get("state") {
+			callback := w.authenticateAtIdP(victim, rewriteQuery(sent, "client_id", "client-acme"), "alice@acme.example")
+			params := mustURL(t, callback).Query()
+			if params.Get("code") == "" || params.Get("iss") != acme.provider.Issuer() || params.Get("state") != sent.Query().Get("state") {
 				t.Fatalf("the honest provider answers %s", callback)
 			}
-			w.refused(victim, w.get(victim, callback), oidc.ReasonResponseIssuer)
-			if acme.asked() != 0 || evil.asked() != 0 {
-				t.Errorf("acme's provider was asked %d times, evil's %d", acme.asked(), evil.asked())
+			w.wantRefusal(victim, w.get(victim, callback), oidc.ReasonResponseIssuer)
+			if acme.countTokenAndUserinfoCalls() != 0 || evil.countTokenAndUserinfoCalls() != 0 {
+				t.Errorf("acme's provider was asked %d times, evil's %d", acme.countTokenAndUserinfoCalls(), evil.countTokenAndUserinfoCalls())
 			}
 			// That was the only thing wrong: acme's people sign in at the same address.
 			if done := w.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
@@ -66,25 +66,25 @@ func TestAttack15_mixUpAtSharedAddress(t *testing.T) {
 	}
 }
 
-// TestAttack19_parameterTwice: each parameter that decides something, twice, the second one being the same, another or empty,
+// TestAttack19_duplicateParametersAreRejected: each parameter that decides something, twice, the second one being the same, another or empty,
 // and once in the query and once in a form.
-func TestAttack19_parameterTwice(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	refused := func(t *testing.T, b *oidctest.Browser, a reply) {
+func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	wantRejected := func(t *testing.T, b *oidctest.Browser, a reply) {
 		t.Helper()
-		w.refused(b, a, oidc.ReasonRequest)
-		if a.status != http.StatusBadRequest || acme.asked() != 0 {
-			t.Errorf("status %d, the provider was asked %d times", a.status, acme.asked())
+		w.wantRefusal(b, a, oidc.ReasonRequest)
+		if a.status != http.StatusBadRequest || acme.countTokenAndUserinfoCalls() != 0 {
+			t.Errorf("status %d, the provider was asked %d times", a.status, acme.countTokenAndUserinfoCalls())
 		}
 	}
 	for _, name := range []string{"code", "state", "iss", "error"} {
 		t.Run(name, func(t *testing.T) {
 			w.t = t
-			acme.script("")
+			acme.configureIdP("")
 			if name == "error" {
-				acme.script("", oidctest.ResponseError)
+				acme.configureIdP("", oidctest.ResponseError)
 			}
 			for how, second := range map[string]func(string) string{
 				"the same": func(first string) string { return first },
@@ -92,7 +92,7 @@ func TestAttack19_parameterTwice(t *testing.T) {
 				"empty":    func(string) string { return "" },
 			} {
 				b := w.browser()
-				callback := mustURL(t, w.callback(b, "alice@acme.example", "/"))
+				callback := mustURL(t, w.signInUntilCallback(b, "alice@acme.example", "/"))
 				first := callback.Query().Get(name)
 				if first == "" {
 					t.Fatalf("there is no %s in %s", name, callback)
@@ -101,12 +101,12 @@ func TestAttack19_parameterTwice(t *testing.T) {
 				for _, query := range []string{callback.RawQuery + "&" + name + "=" + value, name + "=" + value + "&" + callback.RawQuery} {
 					twice := *callback
 					twice.RawQuery = query
-					twin := w.copyOf(b)
-					refused(t, twin, w.get(twin, twice.String()))
+					clone := w.cloneBrowser(b)
+					wantRejected(t, clone, w.get(clone, twice.String()))
 				}
-				beside, twin := *callback, w.copyOf(b)
-				beside.RawQuery = name + "=" + value
-				refused(t, twin, w.do(twin, http.MethodPost, beside.String(), callback.Query()))
+				postURL, clone := *callback, w.cloneBrowser(b)
+				postURL.RawQuery = name + "=" + value
+				wantRejected(t, clone, w.do(clone, http.MethodPost, postURL.String(), callback.Query()))
 				if t.Failed() {
 					t.Fatalf("the second %s is %s", name, how)
 				}
@@ -114,31 +114,31 @@ func TestAttack19_parameterTwice(t *testing.T) {
 		})
 	}
 	w.t = t
-	acme.script("")
+	acme.configureIdP("")
 	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("each once: %d", done.status)
 	}
 }
 
-// copyOf is another browser with the cookies of one, which a refusal makes it drop.
-func (w *world) copyOf(b *oidctest.Browser) *oidctest.Browser {
-	twin := w.browser()
-	twin.SetCookies(w.appURL(), w.cookies(b, ""))
-	return twin
+// cloneBrowser is another browser with the cookies of one, which a refusal makes it drop.
+func (w *testEnv) cloneBrowser(b *oidctest.Browser) *oidctest.Browser {
+	clone := w.browser()
+	clone.SetCookies(w.serverURL(), w.cookies(b, ""))
+	return clone
 }
 
-// plant gives a browser a cookie as a sibling host, or somebody at its keyboard, would.
-func (w *world) plant(b *oidctest.Browser, name, value string) {
-	b.SetCookies(w.appURL(), []*http.Cookie{{Name: name, Value: value, Path: "/", Secure: true}})
+// plantCookie gives a browser a cookie as a sibling host, or somebody at its keyboard, would.
+func (w *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
+	b.SetCookies(w.serverURL(), []*http.Cookie{{Name: name, Value: value, Path: "/", Secure: true}})
 }
 
 // TestAttack46_plantedTransaction: the attacker began a sign-in and holds its cookie, the address to call and a code. Whatever
 // of that comes into the victim's browser, the victim's sign-in ends as the victim, or not at all.
 func TestAttack46_plantedTransaction(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	acme.both("sub-mallory", "mallory@acme.example")
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
 	for _, test := range []struct {
 		name string
 		// plant prepares the victim's browser, whose own sign-in waits at an address, and returns the address that it is led to.
@@ -146,41 +146,41 @@ func TestAttack46_plantedTransaction(t *testing.T) {
 		want  oidc.Reason
 	}{
 		{"under the name that a sibling host can set", func(victim *oidctest.Browser, _ *url.URL, planted *http.Cookie, theirs *url.URL) string {
-			w.plant(victim, strings.TrimPrefix(planted.Name, "__Host-"), planted.Value)
+			w.plantCookie(victim, strings.TrimPrefix(planted.Name, "__Host-"), planted.Value)
 			return theirs.String()
 		}, oidc.ReasonTransactionMissing},
 		{"in place of the victim's", func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, _ *url.URL) string {
-			w.plant(victim, w.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
+			w.plantCookie(victim, w.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
 			return own.String()
 		}, oidc.ReasonTransactionInvalid},
 		{"in place of the victim's, at the attacker's address", func(victim *oidctest.Browser, _ *url.URL, planted *http.Cookie, theirs *url.URL) string {
-			w.plant(victim, w.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
+			w.plantCookie(victim, w.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
 			return theirs.String()
 		}, oidc.ReasonTransactionMissing},
 		{"the attacker's state, the victim's code", func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string {
-			w.plant(victim, planted.Name, planted.Value)
-			return rewritten(own, "state", theirs.Query().Get("state"))
+			w.plantCookie(victim, planted.Name, planted.Value)
+			return rewriteQuery(own, "state", theirs.Query().Get("state"))
 		}, oidc.ReasonExchange},
 		{"the victim's state, the attacker's code", func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string {
-			w.plant(victim, planted.Name, planted.Value)
-			return rewritten(own, "code", theirs.Query().Get("code"))
+			w.plantCookie(victim, planted.Name, planted.Value)
+			return rewriteQuery(own, "code", theirs.Query().Get("code"))
 		}, oidc.ReasonExchange},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
 			mallory, victim := w.browser(), w.browser()
-			theirs := mustURL(t, w.callback(mallory, "mallory@acme.example", "/"))
-			own := mustURL(t, w.callback(victim, "alice@acme.example", "/"))
+			theirs := mustURL(t, w.signInUntilCallback(mallory, "mallory@acme.example", "/"))
+			own := mustURL(t, w.signInUntilCallback(victim, "alice@acme.example", "/"))
 			target := test.plant(victim, own, w.cookies(mallory, "domicile_tx_")[0], theirs)
-			w.refused(victim, w.get(victim, target), test.want)
+			w.wantRefusal(victim, w.get(victim, target), test.want)
 		})
 	}
 	t.Run("beside the victim's", func(t *testing.T) {
 		w.t = t
 		mallory, victim := w.browser(), w.browser()
-		w.callback(mallory, "mallory@acme.example", "/")
+		w.signInUntilCallback(mallory, "mallory@acme.example", "/")
 		planted := w.cookies(mallory, "domicile_tx_")[0]
-		w.plant(victim, planted.Name, planted.Value)
+		w.plantCookie(victim, planted.Name, planted.Value)
 		if done := w.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
 			t.Fatalf("the victim's own sign-in: %d %v", done.status, w.logs.last("sign-in refused"))
 		}

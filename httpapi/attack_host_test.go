@@ -11,8 +11,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// forgeries of where a request was sent to and where it came from. evil.example and 198.51.100.66 are nobody's.
-var forgeries = map[string]map[string]string{
+// forgedHeaderSets of where a request was sent to and where it came from. evil.example and 198.51.100.66 are nobody's.
+var forgedHeaderSets = map[string]map[string]string{
 	"Host":             {"Host": "evil.example"},
 	"Host with a port": {"Host": "evil.example:443"},
 	"X-Forwarded-Host": {"X-Forwarded-Host": "evil.example", "X-Forwarded-Proto": "http", "X-Forwarded-Port": "8443", "X-Forwarded-Prefix": "/evil.example"},
@@ -24,10 +24,10 @@ var forgeries = map[string]map[string]string{
 	},
 }
 
-// forge sends a request with a browser's cookies and these headers; the browser itself would go by a forged Host.
-func (w *world) forge(b *oidctest.Browser, method, target string, form url.Values, headers map[string]string) reply {
+// doWithForgedHeaders sends a request with a browser's cookies and these headers; the browser itself would go by a forged Host.
+func (w *testEnv) doWithForgedHeaders(b *oidctest.Browser, method, target string, form url.Values, headers map[string]string) reply {
 	w.t.Helper()
-	request := w.request(method, target, form.Encode())
+	request := w.newRequest(method, target, form.Encode())
 	if method == http.MethodPost {
 		request.Header.Set("Content-Type", formType)
 		request.Header.Set("Sec-Fetch-Site", "same-origin")
@@ -42,14 +42,14 @@ func (w *world) forge(b *oidctest.Browser, method, target string, form url.Value
 		}
 		request.Header.Set(name, value)
 	}
-	way := http.Transport{TLSClientConfig: w.trusting(), DisableKeepAlives: true}
-	answer := w.exchange(way.RoundTrip, request)
-	b.SetCookies(w.appURL(), (&http.Response{Header: answer.header}).Cookies())
-	return answer
+	transport := http.Transport{TLSClientConfig: w.clientTLSConfig(), DisableKeepAlives: true}
+	resp := w.roundTrip(transport.RoundTrip, request)
+	b.SetCookies(w.serverURL(), (&http.Response{Header: resp.header}).Cookies())
+	return resp
 }
 
-// plainly checks that an answer has nothing of what was forged.
-func (w *world) plainly(a reply, what string) {
+// checkNoForgedHost checks that an answer has nothing of what was forged.
+func (w *testEnv) checkNoForgedHost(a reply, what string) {
 	w.t.Helper()
 	for name, values := range a.header {
 		if strings.Contains(strings.Join(values, " "), "evil.example") {
@@ -61,49 +61,49 @@ func (w *world) plainly(a reply, what string) {
 	}
 }
 
-// TestAttack49_forgedHeaders: where things lead comes from configuration, and where a person was comes from the connection, or
+// TestAttack49_forgedHeadersAreIgnored: where things lead comes from configuration, and where a person was comes from the connection, or
 // from the last of the addresses that a trusted proxy hands on: what a client says of either is not believed.
-func TestAttack49_forgedHeaders(t *testing.T) {
-	for place, proxies := range map[string][]netip.Prefix{
+func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
+	for setup, proxies := range map[string][]netip.Prefix{
 		"directly":               nil,
 		"behind a trusted proxy": {netip.MustParsePrefix("127.0.0.0/8")},
 	} {
-		s := newShop(t, false)
+		s := newAppEnv(t, false)
 		s.parts.TrustedProxies = proxies
-		s.renew(1)
-		for name, headers := range forgeries {
-			t.Run(place+"/"+name, func(t *testing.T) {
-				s.world.t = t
-				from := "127.0.0.1"
+		s.replaceNodes(1)
+		for name, headers := range forgedHeaderSets {
+			t.Run(setup+"/"+name, func(t *testing.T) {
+				s.testEnv.t = t
+				clientIP := "127.0.0.1"
 				if proxies != nil { // it adds to what it got
-					behind := map[string]string{}
+					proxied := map[string]string{}
 					for header, value := range headers {
-						behind[header] = value
+						proxied[header] = value
 					}
-					from = "203.0.113.7"
-					behind["X-Forwarded-For"] = strings.TrimPrefix(headers["X-Forwarded-For"]+", "+from, ", ")
-					headers = behind
+					clientIP = "203.0.113.7"
+					proxied["X-Forwarded-For"] = strings.TrimPrefix(headers["X-Forwarded-For"]+", "+clientIP, ", ")
+					headers = proxied
 				}
-				s.forged(headers, from)
+				s.checkFlowWithForgedHeaders(headers, clientIP)
 			})
 		}
 	}
 }
 
-// forged walks through a sign-in and out of it, and looks at documents, with these headers on each request.
-func (s *shop) forged(headers map[string]string, from string) {
-	w := s.world
+// checkFlowWithForgedHeaders walks through a sign-in and out of it, and looks at documents, with these headers on each request.
+func (s *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP string) {
+	w := s.testEnv
 	w.t.Helper()
 	b := w.browser()
-	begun := w.forge(b, http.MethodPost, "/login/start", url.Values{"email": {buyer}}, headers)
-	w.plainly(begun, "start")
-	at := begun.header.Get("Location")
-	if want := w.server.URL + "/signin-oidc/" + string(s.connection); mustURL(w.t, at).Query().Get("redirect_uri") != want {
-		w.t.Fatalf("the sign-in leads to %q: %d", at, begun.status)
+	started := w.doWithForgedHeaders(b, http.MethodPost, "/login/start", url.Values{"email": {appUserEmail}}, headers)
+	w.checkNoForgedHost(started, "start")
+	idpURL := started.header.Get("Location")
+	if want := w.server.URL + "/signin-oidc/" + string(s.connection); mustURL(w.t, idpURL).Query().Get("redirect_uri") != want {
+		w.t.Fatalf("the sign-in leads to %q: %d", idpURL, started.status)
 	}
-	callback := w.authorize(b, at, buyer)
-	done := w.forge(b, http.MethodGet, callback, nil, headers)
-	w.plainly(done, "callback")
+	callback := w.authenticateAtIdP(b, idpURL, appUserEmail)
+	done := w.doWithForgedHeaders(b, http.MethodGet, callback, nil, headers)
+	w.checkNoForgedHost(done, "callback")
 	if done.status != http.StatusSeeOther || done.header.Get("Location") != "/" {
 		w.t.Fatalf("callback: %d to %q\n%s", done.status, done.header.Get("Location"), done.body)
 	}
@@ -112,41 +112,41 @@ func (s *shop) forged(headers map[string]string, from string) {
 			w.t.Errorf("cookie %s: %v", header, err)
 		}
 	}
-	session, _ := w.ledger.FSM.View().Session(hashOf(w.cookies(b, "domicile_session")[0].Value))
-	if session == nil || session.Address != from {
-		w.t.Errorf("the session was opened from %+v, want %s", session, from)
+	session, _ := w.ledger.FSM.View().Session(tokenHash(w.cookies(b, "domicile_session")[0].Value))
+	if session == nil || session.Address != clientIP {
+		w.t.Errorf("the session was opened from %+v, want %s", session, clientIP)
 	}
-	outsider := w.browser()
+	anonymous := w.browser()
 	for _, path := range []string{"/", "/login", "/login/acme", "/logout", "/nowhere", "/login?return_to=https://evil.example", "/oidc/authorize?client_id=x"} {
-		w.plainly(w.forge(outsider, http.MethodGet, path, nil, headers), path)
+		w.checkNoForgedHost(w.doWithForgedHeaders(anonymous, http.MethodGet, path, nil, headers), path)
 	}
 	for _, path := range []string{"/", "/oidc/.well-known/openid-configuration", "/.well-known/oauth-authorization-server", "/api/v1/openapi.json"} {
-		plain, forged := w.get(b, path), w.forge(b, http.MethodGet, path, nil, headers)
-		w.plainly(forged, path)
+		plain, forged := w.get(b, path), w.doWithForgedHeaders(b, http.MethodGet, path, nil, headers)
+		w.checkNoForgedHost(forged, path)
 		if forged.status != plain.status || forged.body != plain.body {
 			w.t.Errorf("%s differs: %d and %d\n%s", path, plain.status, forged.status, forged.body)
 		}
 	}
-	bye := w.forge(b, http.MethodPost, "/logout", nil, headers)
-	w.plainly(bye, "sign-out")
-	if to := mustURL(w.t, bye.header.Get("Location")); !strings.HasPrefix(to.Query().Get("post_logout_redirect_uri"), w.server.URL+"/") {
-		w.t.Errorf("the sign-out leads to %d %s", bye.status, to)
+	logoutResp := w.doWithForgedHeaders(b, http.MethodPost, "/logout", nil, headers)
+	w.checkNoForgedHost(logoutResp, "sign-out")
+	if to := mustURL(w.t, logoutResp.header.Get("Location")); !strings.HasPrefix(to.Query().Get("post_logout_redirect_uri"), w.server.URL+"/") {
+		w.t.Errorf("the sign-out leads to %d %s", logoutResp.status, to)
 	}
 }
 
-// TestAttack49_forgedHeadersInMail: no mail has an address that a client named.
-func TestAttack49_forgedHeadersInMail(t *testing.T) {
-	p := newParlour(t)
-	for name, headers := range forgeries {
-		form := url.Values{"email": {guestAddress}, "organization": {"acme"}}
-		sent := p.forge(p.browser(), http.MethodPost, p.server.URL+"/login/local/mail", form, headers)
-		p.plainly(sent, name)
-		letters := p.take()
-		if len(letters) != 1 {
-			t.Fatalf("%s: %d, letters %v", name, sent.status, letters)
+// TestAttack49_forgedHeadersDoNotReachEmails: no mail has an address that a client named.
+func TestAttack49_forgedHeadersDoNotReachEmails(t *testing.T) {
+	p := newLocalEnv(t)
+	for name, headers := range forgedHeaderSets {
+		form := url.Values{"email": {invitedEmail}, "organization": {"acme"}}
+		sent := p.doWithForgedHeaders(p.browser(), http.MethodPost, p.server.URL+"/login/local/mail", form, headers)
+		p.checkNoForgedHost(sent, name)
+		emails := p.takeEmails()
+		if len(emails) != 1 {
+			t.Fatalf("%s: %d, letters %v", name, sent.status, emails)
 		}
-		if text := letters[0].Subject + letters[0].String(); letters[0].To != guestAddress || strings.Contains(text, "evil.example") || strings.Contains(text, "198.51.100.66") {
-			t.Errorf("%s: a letter to %s\n%s", name, letters[0].To, text)
+		if text := emails[0].Subject + emails[0].String(); emails[0].To != invitedEmail || strings.Contains(text, "evil.example") || strings.Contains(text, "198.51.100.66") {
+			t.Errorf("%s: a letter to %s\n%s", name, emails[0].To, text)
 		}
 		p.ledger.Advance(16 * time.Minute) // or there are too many
 	}

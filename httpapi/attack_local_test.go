@@ -12,24 +12,24 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// TestAttack55_providerIsHealthy: the emergency entrance is open while people sign in with the provider, since nobody could tell
+// TestAttack55_breakGlassWhileIdPIsHealthy: the emergency entrance is open while people sign in with the provider, since nobody could tell
 // from outside. Somebody who uses it so leaves traces that they cannot take away, is limited in what they do, and goes in an hour.
-func TestAttack55_providerIsHealthy(t *testing.T) {
-	const spare = "spare@globex.example"
-	w := newParlour(t).world
-	p := &parlour{w, w.tenant("globex", "globex.example")}
-	p.both("sub-bob", "bob@globex.example")
-	p.emergency(spare)
-	key := p.key()
-	codes := p.enrol(spare, key)
-	healthy := func() {
+func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
+	const breakGlassEmail = "spare@globex.example"
+	w := newLocalEnv(t).testEnv
+	p := &localEnv{w, w.addTenant("globex", "globex.example")}
+	p.addProvisionedUser("sub-bob", "bob@globex.example")
+	p.setBreakGlass(breakGlassEmail)
+	key := p.newAuthenticator()
+	codes := p.enroll(breakGlassEmail, key)
+	checkSSOWorks := func() {
 		t.Helper()
 		if done := w.signIn(w.browser(), "bob@globex.example"); done.status != http.StatusSeeOther {
 			t.Fatalf("the provider: %d %v", done.status, w.logs.last("sign-in refused"))
 		}
 	}
-	// traces are what the audit log has of break-glass sessions, and the mails that go to the organization's keepers.
-	traces := func() (rows []*directory.AuditRow, told int) {
+	// evidence are what the audit log has of break-glass sessions, and the mails that go to the organization's keepers.
+	evidence := func() (rows []*directory.AuditRow, notified int) {
 		o, _ := w.ledger.FSM.View().Organization(p.id)
 		for row := range o.Audit() {
 			if row.Event == "session.break_glass" {
@@ -37,66 +37,66 @@ func TestAttack55_providerIsHealthy(t *testing.T) {
 			}
 		}
 		for message := range w.ledger.FSM.View().Messages() {
-			if message.Kind == directory.MessageBreakGlass && message.Organization == p.id && message.Subject == spare {
-				told++
+			if message.Kind == directory.MessageBreakGlass && message.Organization == p.id && message.Subject == breakGlassEmail {
+				notified++
 			}
 		}
-		return rows, told
+		return rows, notified
 	}
-	healthy()
+	checkSSOWorks()
 
 	// A guess, and a first step without the second, open nothing.
 	b := p.browser()
-	p.leads(p.post(b, "/login/emergency/recovery", url.Values{"email": {spare}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"}}), "/login/emergency/code")
-	p.signedOut(b)
+	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"}}), "/login/emergency/code")
+	p.wantSignedOut(b)
 	b = p.browser()
-	p.leads(p.post(b, "/login/emergency/recovery", url.Values{"email": {spare}, "recovery": {codes[0]}}), "/login/emergency/code")
-	p.letter(spare, mailedCode)
-	p.signedOut(b)
-	if rows, told := traces(); len(rows) != 0 || told != 0 {
-		t.Errorf("nobody came in: %d rows, told %d times", len(rows), told)
+	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {codes[0]}}), "/login/emergency/code")
+	p.extractFromEmail(breakGlassEmail, emailCodePattern)
+	p.wantSignedOut(b)
+	if rows, notified := evidence(); len(rows) != 0 || notified != 0 {
+		t.Errorf("nobody came in: %d rows, told %d times", len(rows), notified)
 	}
 
-	for n, first := range []func() reply{
-		func() reply { return p.show(b, "/login/emergency", key) },
+	for n, firstFactor := range []func() reply{
+		func() reply { return p.signInWithPasskey(b, "/login/emergency", key) },
 		func() reply {
-			return p.post(b, "/login/emergency/recovery", url.Values{"email": {spare}, "recovery": {codes[1]}})
+			return p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {codes[1]}})
 		},
 	} {
 		b = p.browser()
-		p.leads(first(), "/login/emergency/code")
-		p.leads(p.post(b, "/login/emergency/code", url.Values{"code": {p.letter(spare, mailedCode)}}), "/")
-		held := p.sessionOf(b)
-		if held == nil || held.Kind != directory.SessionBreakGlass || held.Email != spare {
-			t.Fatalf("session %+v", held)
+		p.wantRedirect(firstFactor(), "/login/emergency/code")
+		p.wantRedirect(p.post(b, "/login/emergency/code", url.Values{"code": {p.extractFromEmail(breakGlassEmail, emailCodePattern)}}), "/")
+		session := p.sessionOf(b)
+		if session == nil || session.Kind != directory.SessionBreakGlass || session.Email != breakGlassEmail {
+			t.Fatalf("session %+v", session)
 		}
-		rows, told := traces()
-		if len(rows) != n+1 || told != n+1 {
-			t.Fatalf("after %d sign-ins: %d rows, told %d times", n+1, len(rows), told)
+		rows, notified := evidence()
+		if len(rows) != n+1 || notified != n+1 {
+			t.Fatalf("after %d sign-ins: %d rows, told %d times", n+1, len(rows), notified)
 		}
-		if row := rows[0]; row.Subject != spare || row.Detail != string(held.ID) || row.At == 0 || row.Actor == "" {
+		if row := rows[0]; row.Subject != breakGlassEmail || row.Detail != string(session.ID) || row.At == 0 || row.Actor == "" {
 			t.Errorf("audit row %+v", row)
 		}
 	}
-	healthy()
-	p.limited(b)
-	if rows, told := traces(); len(rows) != 2 || told != 2 {
-		t.Errorf("in the end %d rows, told %d times", len(rows), told)
+	checkSSOWorks()
+	p.checkBreakGlassPermissions(b)
+	if rows, notified := evidence(); len(rows) != 2 || notified != 2 {
+		t.Errorf("in the end %d rows, told %d times", len(rows), notified)
 	}
 	w.ledger.Advance(time.Duration(directory.BreakGlassLifetime)*time.Microsecond + time.Second)
-	if page := p.open(b, "/api/v1/session"); page.status != http.StatusUnauthorized {
+	if page := p.getPage(b, "/api/v1/session"); page.status != http.StatusUnauthorized {
 		t.Errorf("after its hour the session answers %d", page.status)
 	}
 }
 
-// limited checks what a break-glass session may do: what gets people in again, and nothing of what they see there.
-func (p *parlour) limited(b *oidctest.Browser) {
-	p.world.t.Helper()
+// checkBreakGlassPermissions checks what a break-glass session may do: what gets people in again, and nothing of what they see there.
+func (p *localEnv) checkBreakGlassPermissions(b *oidctest.Browser) {
+	p.testEnv.t.Helper()
 	base := "/api/v1/organizations/" + string(p.id)
-	cookies := b.Cookies(mustURL(p.world.t, p.origin()))
+	cookies := b.Cookies(mustURL(p.testEnv.t, p.origin()))
 	i := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return c.Name == "domicile_session" })
 	if i < 0 {
-		p.world.t.Fatal("there is no session")
+		p.testEnv.t.Fatal("there is no session")
 	}
 	for what, want := range map[string]int{
 		"GET " + base + "/connections": http.StatusOK, "GET " + base + "/users": http.StatusForbidden, "GET " + base + "/scim-tokens": http.StatusForbidden,
@@ -104,9 +104,9 @@ func (p *parlour) limited(b *oidctest.Browser) {
 		"POST " + base + "/scim-tokens": http.StatusForbidden,
 	} {
 		method, path, _ := strings.Cut(what, " ")
-		a := p.direct(0, method, path, "{}", http.Header{"Sec-Fetch-Site": {"same-origin"}, "Content-Type": {"application/json"}}, cookies[i])
+		a := p.serveOnNode(0, method, path, "{}", http.Header{"Sec-Fetch-Site": {"same-origin"}, "Content-Type": {"application/json"}}, cookies[i])
 		if a.Code != want {
-			p.world.t.Errorf("%s: %d, want %d\n%s", what, a.Code, want, a.Body)
+			p.testEnv.t.Errorf("%s: %d, want %d\n%s", what, a.Code, want, a.Body)
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// strict checks that a page lets nothing run that it did not bring from us, whatever is on it, and can be framed by nobody.
-func (w *world) strict(a reply, what string, scripted bool) {
+// checkSecurityHeaders checks that a page lets nothing run that it did not bring from us, whatever is on it, and can be framed by nobody.
+func (w *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) {
 	w.t.Helper()
 	policy := map[string]string{}
 	for directive := range strings.SplitSeq(a.header.Get("Content-Security-Policy"), ";") {
@@ -29,7 +29,7 @@ func (w *world) strict(a reply, what string, scripted bool) {
 	if w.parts.Dev {
 		want["form-action"] += " http:"
 	}
-	if scripted {
+	if allowScripts {
 		want["script-src"] = "'self'"
 	}
 	for name, sources := range want {
@@ -46,57 +46,57 @@ func (w *world) strict(a reply, what string, scripted bool) {
 	}
 }
 
-// TestAttack48_claimsOnPages: a provider's newcomer is called what their claim says, markup and all: the page shows it as text. It
+// TestAttack48_claimsAreEscapedOnPages: a provider's newcomer is called what their claim says, markup and all: the page shows it as text. It
 // would not run if it did not.
-func TestAttack48_claimsOnPages(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
+func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
 	acme.settings.JustInTime = true
-	acme.connect(true)
+	acme.putConnection(true)
 	for i, name := range []string{
 		`<img src=x onerror=alert(1)>`, `</h1><script>alert(1)</script>`, `"><svg/onload=alert(1)>`, `{{.Frame}}`, `<!--`, `&lt;b&gt;`,
 		"<b>\u202e bidi</b>",
 	} {
 		subject := "sub-" + string(rune('a'+i))
 		email := subject + "@acme.example"
-		acme.person(subject, email, map[string]any{"name": name})
+		acme.addIdPUser(subject, email, map[string]any{"name": name})
 		b := w.browser()
 		if done := w.signIn(b, email); done.status != http.StatusSeeOther {
 			t.Fatalf("%q: %d %v", name, done.status, w.logs.last("sign-in refused"))
 		}
 		home := w.get(b, "/")
-		shown := strings.ReplaceAll(name, "\u202e", "") // what turns text around is not taken on
-		if home.status != http.StatusOK || !strings.Contains(home.body, "<h1>"+html.EscapeString(shown)+"</h1>") {
+		wantName := strings.ReplaceAll(name, "\u202e", "") // what turns text around is not taken on
+		if home.status != http.StatusOK || !strings.Contains(home.body, "<h1>"+html.EscapeString(wantName)+"</h1>") {
 			t.Errorf("%q is not shown as it is: %d\n%s", name, home.status, home.body)
 		}
-		w.strict(home, "home", false)
+		w.checkSecurityHeaders(home, "home", false)
 		if a := w.get(b, "/api/v1/session"); !strings.HasPrefix(a.header.Get("Content-Type"), "application/json") ||
 			a.header.Get("X-Content-Type-Options") != "nosniff" || strings.ContainsAny(a.body, "<>") {
 			t.Errorf("session: %v\n%s", a.header, a.body)
 		}
 	}
 	markup := url.QueryEscape(`"><script>alert(1)</script>`)
-	outsider := w.browser()
+	anonymous := w.browser()
 	for _, path := range []string{
 		"/login", "/login/acme", "/login/" + markup, "/login?return_to=" + markup, "/login?error=" + markup, "/logout", "/" + markup,
 		"/signin-oidc/" + markup + "?state=" + markup + "&error=" + markup, "/signin-oidc?error_description=" + markup,
 	} {
-		page := w.get(outsider, path)
-		w.strict(page, path, false)
+		page := w.get(anonymous, path)
+		w.checkSecurityHeaders(page, path, false)
 		if strings.Contains(page.body, "<script") {
 			t.Errorf("%s:\n%s", path, page.body)
 		}
 	}
-	acme.script("", oidctest.ResponseError)
+	acme.configureIdP("", oidctest.ResponseError)
 	b := w.browser()
-	callback := w.callback(b, "sub-a@acme.example", "/")
+	callback := w.signInUntilCallback(b, "sub-a@acme.example", "/")
 	page := w.get(b, callback)
-	w.refused(b, page, oidc.ReasonProviderRefused)
-	w.strict(page, "the provider's error", false)
-	if told := mustURL(t, callback).Query().Get("error_description"); !strings.Contains(told, "<script>") ||
-		slices.ContainsFunc(strings.FieldsFunc(told, func(r rune) bool { return strings.ContainsRune("<>/", r) }), func(part string) bool {
+	w.wantRefusal(b, page, oidc.ReasonProviderRefused)
+	w.checkSecurityHeaders(page, "the provider's error", false)
+	if description := mustURL(t, callback).Query().Get("error_description"); !strings.Contains(description, "<script>") ||
+		slices.ContainsFunc(strings.FieldsFunc(description, func(r rune) bool { return strings.ContainsRune("<>/", r) }), func(part string) bool {
 			return len(part) > 6 && strings.Contains(page.body, part)
 		}) {
-		t.Errorf("the provider said %q:\n%s", told, page.body)
+		t.Errorf("the provider said %q:\n%s", description, page.body)
 	}
 }

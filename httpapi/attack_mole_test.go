@@ -31,8 +31,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// addresses parses addresses.
-func addresses(texts ...string) []netip.Addr {
+// mustParseAddrs parses addresses.
+func mustParseAddrs(texts ...string) []netip.Addr {
 	list := make([]netip.Addr, len(texts))
 	for i, text := range texts {
 		list[i] = netip.MustParseAddr(text)
@@ -40,21 +40,21 @@ func addresses(texts ...string) []netip.Addr {
 	return list
 }
 
-// bell is a listener on loopback that stands for what is on the inside of a network. It hangs up at once, and counts.
-type bell struct {
-	port   string
-	number uint16 // the port
-	rung   atomic.Int32
+// trapListener is a listener on loopback that stands for what is on the inside of a network. It hangs up at once, and counts.
+type trapListener struct {
+	port       string
+	portNumber uint16 // the port
+	hits       atomic.Int32
 }
 
-func newBell(t *testing.T) *bell {
+func newTrapListener(t *testing.T) *trapListener {
 	t.Helper()
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &bell{number: listener.Addr().(*net.TCPAddr).AddrPort().Port()}
-	b.port = strconv.Itoa(int(b.number))
+	b := &trapListener{portNumber: listener.Addr().(*net.TCPAddr).AddrPort().Port()}
+	b.port = strconv.Itoa(int(b.portNumber))
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -63,7 +63,7 @@ func newBell(t *testing.T) *bell {
 			if err != nil {
 				return
 			}
-			b.rung.Add(1)
+			b.hits.Add(1)
 			_ = conn.Close()
 		}
 	}()
@@ -74,22 +74,22 @@ func newBell(t *testing.T) *bell {
 	}
 	_, _ = io.Copy(io.Discard, conn)
 	_ = conn.Close()
-	if n := b.rung.Swap(0); n != 1 {
+	if n := b.hits.Swap(0); n != 1 {
 		t.Fatalf("the bell rang %d times", n)
 	}
 	return b
 }
 
-// silent checks that nobody rang since the last time.
-func (b *bell) silent(t *testing.T) {
+// checkNoConnections checks that nobody rang since the last time.
+func (b *trapListener) checkNoConnections(t *testing.T) {
 	t.Helper()
-	if n := b.rung.Swap(0); n != 0 {
+	if n := b.hits.Swap(0); n != 0 {
 		t.Errorf("%d connections came to the inside", n)
 	}
 }
 
-// insides are hosts that no provider has, each with the bell's port.
-func (b *bell) insides() []string {
+// internalHosts are hosts that no provider has, each with the bell's port.
+func (b *trapListener) internalHosts() []string {
 	var hosts []string
 	for _, host := range []string{
 		"0.0.0.0", "[::]", "[::ffff:0.0.0.0]", "[64:ff9b::7f00:1]", "169.254.169.254", "[fd00:ec2::254]", "[fe80::1]", "10.0.0.1", "192.168.0.1",
@@ -100,39 +100,39 @@ func (b *bell) insides() []string {
 	return hosts
 }
 
-// mole is a provider that does as its owner, who wants to see the inside of our network, tells it to. It answers each request
+// maliciousIdP is a provider that does as its owner, who wants to see the inside of our network, tells it to. It answers each request
 // on a connection of its own, and signs in somebody who comes as alice.
-type mole struct {
-	*world
+type maliciousIdP struct {
+	*testEnv
 	*tenant
-	port   string
-	issuer string
-	key    *ecdsa.PrivateKey
-	notary *notary
-	good   tls.Certificate // of moleHost
+	port      string
+	issuer    string
+	key       *ecdsa.PrivateKey
+	ca        *testCA
+	validCert tls.Certificate // of maliciousIdPHost
 
 	conns atomic.Int32
 
-	mu       sync.Mutex
-	document map[string]any              // guarded by mu, as all below
-	moved    map[string]string           // Location by path
-	after    map[string]func()           // what happens once a path was asked for
-	odd      map[string]http.HandlerFunc // what answers in place of the mole, by path
-	papers   map[string]tls.Certificate  // by host name
-	asked    map[string]int              // requests by host name
-	nonce    string
-	thin     bool // the ID token says nothing but who
+	mu            sync.Mutex
+	document      map[string]any              // guarded by mu, as all below
+	redirects     map[string]string           // Location by path
+	after         map[string]func()           // what happens once a path was asked for
+	overrides     map[string]http.HandlerFunc // what answers in place of the mole, by path
+	certs         map[string]tls.Certificate  // by host name
+	requestCounts map[string]int              // requests by host name
+	nonce         string
+	omitProfile   bool // the ID token says nothing but who
 }
 
-const moleHost = "idp.acme.example"
+const maliciousIdPHost = "idp.acme.example"
 
-func newMole(t *testing.T) *mole {
+func newMaliciousIdP(t *testing.T) *maliciousIdP {
 	t.Helper()
-	w := newWorld(t, false)
-	m := &mole{world: w, tenant: &tenant{world: w, id: "acme", slug: "acme", connection: "mole"}, notary: newNotary(t)}
-	m.key = newKey(t)
-	m.dns.SetAddresses(moleHost, addresses("127.0.0.1"))
-	w.roots.AddCert(m.notary.certificate)
+	w := newTestEnv(t, false)
+	m := &maliciousIdP{testEnv: w, tenant: &tenant{env: w, id: "acme", slug: "acme", connection: "mole"}, ca: newTestCA(t)}
+	m.key = newECDSAKey(t)
+	m.dns.SetAddresses(maliciousIdPHost, mustParseAddrs("127.0.0.1"))
+	w.roots.AddCert(m.ca.certificate)
 
 	server := httptest.NewUnstartedServer(m)
 	server.Config.ErrorLog = log.New(io.Discard, "", 0) // of failed handshakes
@@ -144,93 +144,93 @@ func newMole(t *testing.T) *mole {
 	server.TLS = &tls.Config{GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		papers := m.papers[hello.ServerName]
-		return &papers, nil
+		cert := m.certs[hello.ServerName]
+		return &cert, nil
 	}}
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	_, m.port, _ = net.SplitHostPort(server.Listener.Addr().String())
-	m.issuer = "https://" + moleHost + ":" + m.port
-	m.good = m.notary.issue(t, moleHost, time.Now())
-	m.asked, m.papers = make(map[string]int), map[string]tls.Certificate{moleHost: m.good}
+	m.issuer = "https://" + maliciousIdPHost + ":" + m.port
+	m.validCert = m.ca.issue(t, maliciousIdPHost, time.Now())
+	m.requestCounts, m.certs = make(map[string]int), map[string]tls.Certificate{maliciousIdPHost: m.validCert}
 
-	secret, err := w.parts.Keyring.Seal(oidc.SecretPlace(home, m.id, m.connection), seal.NewSecret("hush"))
+	secret, err := w.parts.Keyring.Seal(oidc.SecretPlace(testIdentity, m.id, m.connection), seal.NewSecret("hush"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.found("Acme", "acme.example")
+	m.createOrg("Acme", "acme.example")
 	m.propose(&command.PutConnection{
 		ID: m.connection, Issuer: m.issuer, ClientID: "client", ClientSecret: secret, Enabled: true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
-	m.user(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
-	m.honest()
+	m.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
+	m.resetBehavior()
 	return m
 }
 
-// honest undoes everything, and makes the node anew, which then knows nothing of the provider.
-func (m *mole) honest() {
+// resetBehavior undoes everything, and makes the node anew, which then knows nothing of the provider.
+func (m *maliciousIdP) resetBehavior() {
 	m.mu.Lock()
 	m.document = map[string]any{
 		"issuer": m.issuer, "authorization_endpoint": m.issuer + "/authorize", "token_endpoint": m.issuer + "/token", "jwks_uri": m.issuer + "/keys",
 		"userinfo_endpoint": m.issuer + "/userinfo", "id_token_signing_alg_values_supported": []string{"ES256"},
 	}
-	m.moved, m.after, m.odd, m.thin = make(map[string]string), make(map[string]func()), nil, false
+	m.redirects, m.after, m.overrides, m.omitProfile = make(map[string]string), make(map[string]func()), nil, false
 	m.mu.Unlock()
-	m.dns.SetAddresses(moleHost, addresses("127.0.0.1"))
-	m.renew(1)
+	m.dns.SetAddresses(maliciousIdPHost, mustParseAddrs("127.0.0.1"))
+	m.replaceNodes(1)
 }
 
-// set changes what the provider does.
-func (m *mole) set(change func()) {
+// withLock changes what the provider does.
+func (m *maliciousIdP) withLock(change func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	change()
 }
 
-func (m *mole) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (m *maliciousIdP) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	m.mu.Lock()
-	odd := m.odd[r.URL.Path]
+	override := m.overrides[r.URL.Path]
 	m.mu.Unlock()
-	if odd != nil { // without the lock: it may take its time
-		odd(w, r)
+	if override != nil { // without the lock: it may take its time
+		override(w, r)
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	host, _, _ := strings.Cut(r.Host, ":")
-	m.asked[host]++
-	if then := m.after[r.URL.Path]; then != nil {
-		defer then()
+	m.requestCounts[host]++
+	if hook := m.after[r.URL.Path]; hook != nil {
+		defer hook()
 	}
 	w.Header().Set("Connection", "close")
 	w.Header().Set("Content-Type", "application/json")
-	if location, ok := m.moved[r.URL.Path]; ok {
+	if location, ok := m.redirects[r.URL.Path]; ok {
 		http.Redirect(w, r, location, http.StatusTemporaryRedirect)
 		return
 	}
-	var answer any
+	var body any
 	switch r.URL.Path {
 	case "/.well-known/openid-configuration":
-		answer = m.document
+		body = m.document
 	case "/token":
-		answer = map[string]any{"access_token": "access", "token_type": "Bearer", "id_token": m.token()}
+		body = map[string]any{"access_token": "access", "token_type": "Bearer", "id_token": m.newIDToken()}
 	case "/keys":
-		answer = jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: m.key.Public(), KeyID: "k", Algorithm: "ES256", Use: "sig"}}}
+		body = jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: m.key.Public(), KeyID: "k", Algorithm: "ES256", Use: "sig"}}}
 	case "/userinfo":
-		answer = map[string]any{"sub": "sub-alice", "email": "alice@acme.example", "email_verified": true, "preferred_username": "alice@acme.example"}
+		body = map[string]any{"sub": "sub-alice", "email": "alice@acme.example", "email_verified": true, "preferred_username": "alice@acme.example"}
 	default:
 		http.NotFound(w, r)
 		return
 	}
-	_ = json.NewEncoder(w).Encode(answer)
+	_ = json.NewEncoder(w).Encode(body)
 }
 
-// token is a good ID token.
-func (m *mole) token() string {
+// newIDToken is a good ID token.
+func (m *maliciousIdP) newIDToken() string {
 	now := m.ledger.Now().Unix()
 	claims := map[string]any{"iss": m.issuer, "aud": "client", "sub": "sub-alice", "iat": now, "exp": now + 300, "nonce": m.nonce}
-	if !m.thin {
+	if !m.omitProfile {
 		claims["email"], claims["email_verified"], claims["preferred_username"] = "alice@acme.example", true, "alice@acme.example"
 	}
 	payload, err := json.Marshal(claims)
@@ -249,24 +249,24 @@ func (m *mole) token() string {
 	return text
 }
 
-// signIn walks all the way, without the provider's own page, and returns the last answer.
-func (m *mole) signIn(b *oidctest.Browser) reply {
-	at, page := m.start(b, url.Values{"organization": {m.slug}})
-	if at == "" {
+// runSignIn walks all the way, without the provider's own page, and returns the last answer.
+func (m *maliciousIdP) runSignIn(b *oidctest.Browser) reply {
+	idpURL, page := m.startSignIn(b, url.Values{"organization": {m.slug}})
+	if idpURL == "" {
 		return page
 	}
-	sent := mustParse(at).Query()
-	m.set(func() { m.nonce = sent.Get("nonce") })
+	sent := parseURLOrEmpty(idpURL).Query()
+	m.withLock(func() { m.nonce = sent.Get("nonce") })
 	return m.get(b, "/signin-oidc/"+string(m.connection)+"?"+url.Values{"code": {"code"}, "state": {sent.Get("state")}}.Encode())
 }
 
-// notary issues certificates.
-type notary struct {
+// testCA issues certificates.
+type testCA struct {
 	certificate *x509.Certificate
 	key         *ecdsa.PrivateKey
 }
 
-func newKey(t *testing.T) *ecdsa.PrivateKey {
+func newECDSAKey(t *testing.T) *ecdsa.PrivateKey {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -275,9 +275,9 @@ func newKey(t *testing.T) *ecdsa.PrivateKey {
 	return key
 }
 
-func newNotary(t *testing.T) *notary {
+func newTestCA(t *testing.T) *testCA {
 	t.Helper()
-	a := &notary{key: newKey(t)}
+	a := &testCA{key: newECDSAKey(t)}
 	a.certificate = &x509.Certificate{
 		SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
 		KeyUsage: x509.KeyUsageCertSign,
@@ -293,9 +293,9 @@ func newNotary(t *testing.T) *notary {
 }
 
 // issue returns a certificate of a host that is good for half an hour around a time.
-func (a *notary) issue(t *testing.T, host string, around time.Time) tls.Certificate {
+func (a *testCA) issue(t *testing.T, host string, around time.Time) tls.Certificate {
 	t.Helper()
-	key := newKey(t)
+	key := newECDSAKey(t)
 	leaf := &x509.Certificate{
 		SerialNumber: big.NewInt(2), DNSNames: []string{host}, NotBefore: around.Add(-15 * time.Minute), NotAfter: around.Add(15 * time.Minute),
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},

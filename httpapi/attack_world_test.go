@@ -11,16 +11,16 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// detour stands for the name service: what is asked of a known host goes to a listener on loopback.
-type detour struct {
-	hosts map[string]string // host:port by host
-	seen  func(*http.Request)
-	next  http.RoundTripper
+// hostRewriter stands for the name service: what is asked of a known host goes to a listener on loopback.
+type hostRewriter struct {
+	hosts     map[string]string // host:port by host
+	onRequest func(*http.Request)
+	next      http.RoundTripper
 }
 
-func (d *detour) RoundTrip(r *http.Request) (*http.Response, error) {
-	if d.seen != nil {
-		d.seen(r)
+func (d *hostRewriter) RoundTrip(r *http.Request) (*http.Response, error) {
+	if d.onRequest != nil {
+		d.onRequest(r)
 	}
 	if to, known := d.hosts[r.URL.Host]; known {
 		r = r.Clone(r.Context())
@@ -29,31 +29,31 @@ func (d *detour) RoundTrip(r *http.Request) (*http.Response, error) {
 	return d.next.RoundTrip(r)
 }
 
-// through makes the nodes anew, so that what they ask of providers takes a detour.
-func (w *world) through(d *detour) {
+// useHostRewriter makes the nodes anew, so that what they ask of providers takes a detour.
+func (w *testEnv) useHostRewriter(d *hostRewriter) {
 	w.t.Helper()
 	outbound := *w.parts.Providers.HTTP()
 	d.next, outbound.Transport = outbound.Transport, d
 	w.parts.SignIn = &outbound
-	w.renew(2)
+	w.replaceNodes(2)
 }
 
-// cloud is a world in which one provider has a name that the product knows.
-type cloud struct {
-	*world
+// knownIdPEnv is a world in which one provider has a name that the product knows.
+type knownIdPEnv struct {
+	*testEnv
 	*tenant
 	hosts map[string]string
 }
 
-// newCloud makes a world whose only organization has its provider at an issuer of a known host.
-func newCloud(t *testing.T, issuer string, domains ...string) *cloud {
+// newKnownIdPEnv makes a world whose only organization has its provider at an issuer of a known host.
+func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv {
 	t.Helper()
-	w := newWorld(t, false)
-	at, err := url.Parse(issuer)
+	w := newTestEnv(t, false)
+	issuerURL, err := url.Parse(issuer)
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := &tenant{world: w, id: "acme", slug: "acme", connection: "cloud"}
+	x := &tenant{env: w, id: "acme", slug: "acme", connection: "cloud"}
 	x.settings.AuthMethod = directory.AuthPost
 	address := ""
 	for range 10 { // another process may take the port in between
@@ -70,17 +70,17 @@ func newCloud(t *testing.T, issuer string, domains ...string) *cloud {
 		t.Fatal(err)
 	}
 	t.Cleanup(x.provider.Close)
-	c := &cloud{w, x, map[string]string{at.Host: address}}
-	w.through(&detour{hosts: c.hosts})
-	x.found("Acme", domains...)
-	x.connect(true)
+	c := &knownIdPEnv{w, x, map[string]string{issuerURL.Host: address}}
+	w.useHostRewriter(&hostRewriter{hosts: c.hosts})
+	x.createOrg("Acme", domains...)
+	x.putConnection(true)
 	return c
 }
 
 // browser knows the same hosts.
-func (c *cloud) browser() *oidctest.Browser {
-	plain := &http.Transport{TLSClientConfig: c.world.trusting(), DisableKeepAlives: true}
-	return oidctest.NewBrowser(&detour{hosts: c.hosts, next: plain})
+func (c *knownIdPEnv) browser() *oidctest.Browser {
+	plain := &http.Transport{TLSClientConfig: c.testEnv.clientTLSConfig(), DisableKeepAlives: true}
+	return oidctest.NewBrowser(&hostRewriter{hosts: c.hosts, next: plain})
 }
 
 func freeAddress(t *testing.T) string {
@@ -93,15 +93,15 @@ func freeAddress(t *testing.T) string {
 	return listener.Addr().String()
 }
 
-// token gives a tenant a SCIM bearer token.
-func (x *tenant) token() string {
-	x.world.t.Helper()
-	x.change(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
-	return x.world.bearer(x.id)
+// enableSCIM gives a tenant a SCIM bearer token.
+func (x *tenant) enableSCIM() string {
+	x.env.t.Helper()
+	x.updateOrg(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
+	return x.env.createSCIMToken(x.id)
 }
 
-// scim asks as a tenant's identity provider does.
-func (x *tenant) scim(token, method, path, body string) reply {
-	x.world.t.Helper()
-	return x.world.send(method, x.world.server.URL+"/scim/v2/"+string(x.id)+path, "application/scim+json", body, "Authorization", "Bearer "+token)
+// doSCIM asks as a tenant's identity provider does.
+func (x *tenant) doSCIM(token, method, path, body string) reply {
+	x.env.t.Helper()
+	return x.env.send(method, x.env.server.URL+"/scim/v2/"+string(x.id)+path, "application/scim+json", body, "Authorization", "Bearer "+token)
 }

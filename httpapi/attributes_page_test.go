@@ -11,37 +11,37 @@ import (
 )
 
 func TestAttributesPage_keepsAllCustomAttributesWithheld(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	urn := e.names["urn"]
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	urn := e.params["urn"]
 	wantList := func(want ...string) {
 		t.Helper()
-		if got := answerOf[api.Organization](o, ask{method: "GET", path: e.path}).Withheld; !slices.Equal(got, want) {
+		if got := fetchJSON[api.Organization](o, adminRequest{method: "GET", path: e.path}).Withheld; !slices.Equal(got, want) {
 			t.Fatalf("%q are withheld, want %q", got, want)
 		}
 	}
-	o.must(http.StatusOK, ask{method: "PATCH", path: e.path, body: `{"withheld_attributes":["custom"]}`})
-	e.send("/attributes", url.Values{"do": {"withhold"}, "name": {"title"}})
-	e.send("/attributes", url.Values{"do": {"release"}, "name": {urn + ":x"}})
+	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"withheld_attributes":["custom"]}`})
+	e.submitAsOwner("/attributes", url.Values{"do": {"withhold"}, "name": {"title"}})
+	e.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {urn + ":x"}})
 	wantList("custom", "title")
-	if page := e.open("/attributes").body; !strings.Contains(page, "Stop withholding all custom attributes") || strings.Contains(page, `value="`+urn+`:x"`) {
+	if page := e.openPage("/attributes").body; !strings.Contains(page, "Stop withholding all custom attributes") || strings.Contains(page, `value="`+urn+`:x"`) {
 		t.Errorf("the page does not show that all custom attributes are withheld:\n%s", page)
 	}
 
-	o.must(http.StatusOK, ask{method: "PUT", path: e.path + "/schemas/" + urn, body: `{"resource":"User","id":"` + urn +
+	o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: e.path + "/schemas/" + urn, body: `{"resource":"User","id":"` + urn +
 		`","name":"X","attributes":[{"name":"x","type":"string"},{"name":"salary","type":"string"}]}`})
-	user := e.scim("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+urn+`"],"userName":"ada@acme.example","`+urn+`":{"salary":"1"}}`)
-	read := ask{method: "GET", path: e.path + "/users/" + user["id"].(string), token: o.keyWith(`"rights":["people:read"],"attributes":["custom"]`)}
-	if got := answerOf[api.User](o, read).Attributes; len(got) != 0 {
+	user := e.mustSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+urn+`"],"userName":"ada@acme.example","`+urn+`":{"salary":"1"}}`)
+	read := adminRequest{method: "GET", path: e.path + "/users/" + user["id"].(string), token: o.newRegionKeyHeader(`"rights":["people:read"],"attributes":["custom"]`)}
+	if got := fetchJSON[api.User](o, read).Attributes; len(got) != 0 {
 		t.Errorf("a key reads %s", got)
 	}
 
-	e.send("/attributes", url.Values{"do": {"release"}, "name": {"custom"}})
-	if page := e.open("/attributes").body; !strings.Contains(page, "<strong>salary</strong>") || !strings.Contains(page, `value="`+urn+`:salary"`) {
+	e.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {"custom"}})
+	if page := e.openPage("/attributes").body; !strings.Contains(page, "<strong>salary</strong>") || !strings.Contains(page, `value="`+urn+`:salary"`) {
 		t.Errorf("the page does not offer to withhold the salary alone:\n%s", page)
 	}
 	wantList("title")
-	if got := answerOf[api.User](o, read).Attributes; len(got) != 1 {
+	if got := fetchJSON[api.User](o, read).Attributes; len(got) != 1 {
 		t.Errorf("a key reads %s, want the salary", got)
 	}
 }

@@ -23,11 +23,11 @@ const (
 	brandLogo = `<svg xmlns="http://www.w3.org/2000/svg"><circle r="1"/></svg>`
 )
 
-func (x *tenant) brand() {
+func (x *tenant) setBrand() {
 	x.propose(&command.PutBrand{BrandFields: directory.BrandFields{Name: brandName, Color: "#7a1fa2", Logo: brandLogo}})
 }
 
-// wantBrand checks whether a page has the brand of tenant.brand, or nothing of it.
+// wantBrand checks whether a page has the brand of tenant.setBrand, or nothing of it.
 func wantBrand(t *testing.T, what string, page reply, want bool) {
 	t.Helper()
 	for _, part := range []string{"Harbour &lt;Cloud&gt;", "/logo.", "/brand."} {
@@ -37,24 +37,24 @@ func wantBrand(t *testing.T, what string, page reply, want bool) {
 	}
 }
 
-var brandAssets = regexp.MustCompile(`/static/brands/[^"]+`)
+var brandAssetPattern = regexp.MustCompile(`/static/brands/[^"]+`)
 
-func TestBrand_signInByProvider(t *testing.T) {
+func TestBrand_appearsDuringSSOSignIn(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, true)
-	acme, other := w.tenant("acme", "acme.example"), w.tenant("other", "other.example")
-	acme.both("ann", "ann@acme.example")
-	acme.person("stranger", "stranger@acme.example", nil)
-	other.both("bob", "bob@other.example")
+	w := newTestEnv(t, true)
+	acme, other := w.addTenant("acme", "acme.example"), w.addTenant("other", "other.example")
+	acme.addProvisionedUser("ann", "ann@acme.example")
+	acme.addIdPUser("stranger", "stranger@acme.example", nil)
+	other.addProvisionedUser("bob", "bob@other.example")
 	b := w.browser()
 	plain := w.get(b, "/login/acme")
-	acme.brand()
+	acme.setBrand()
 	page := w.get(b, "/login/acme")
 	wantBrand(t, "its link", page, true)
 	if got, want := page.header.Get("Content-Security-Policy"), plain.header.Get("Content-Security-Policy"); got != want {
 		t.Errorf("the policy is %s, and was %s", got, want)
 	}
-	for _, address := range brandAssets.FindAllString(page.body, -1) {
+	for _, address := range brandAssetPattern.FindAllString(page.body, -1) {
 		got := w.get(b, address)
 		if got.status != http.StatusOK || !strings.Contains(got.header.Get("Cache-Control"), "immutable") ||
 			strings.HasSuffix(address, ".svg") && (got.body != brandLogo || !strings.HasSuffix(got.header.Get("Content-Security-Policy"), "; sandbox")) {
@@ -84,83 +84,83 @@ func TestBrand_signInByProvider(t *testing.T) {
 	wantBrand(t, "another signed out", w.get(b, "/logout"), false)
 }
 
-func TestBrand_signInWithoutProvider(t *testing.T) {
+func TestBrand_appearsDuringLocalSignIn(t *testing.T) {
 	t.Parallel()
-	p := newParlour(t)
-	p.brand()
-	b, link := p.browser(), p.link(guestAddress)
+	p := newLocalEnv(t)
+	p.setBrand()
+	b, link := p.browser(), p.sendEnrollmentLink(invitedEmail)
 	for path, want := range map[string]bool{
 		link: true, "/login/local?organization=acme": true, "/login/emergency?organization=acme": true,
 		"/login/local": false, "/login/acme": false, "/login/setup/none": false,
 	} {
-		wantBrand(t, path, p.open(b, path), want)
+		wantBrand(t, path, p.getPage(b, path), want)
 	}
 	refused := p.post(b, "/login/local/passkey", url.Values{"response": {"{}"}, "organization": {"acme"}})
 	if wantBrand(t, "a refused passkey", refused, true); !strings.Contains(refused.body, `href="/login/local?organization=acme"`) {
 		t.Errorf("the next try has no brand:\n%s", refused.body)
 	}
 	p.post(b, link+"/mail", nil)
-	wantBrand(t, "the code of an invitation", p.open(b, "/login/local/code"), true)
-	if letters := p.take(); len(letters) != 1 || letters[0].Organization != p.id {
-		t.Errorf("letters %+v", letters)
+	wantBrand(t, "the code of an invitation", p.getPage(b, "/login/local/code"), true)
+	if emails := p.takeEmails(); len(emails) != 1 || emails[0].Organization != p.id {
+		t.Errorf("letters %+v", emails)
 	}
-	for _, c := range []struct{ email, organization string }{{guestAddress, "acme"}, {guestAddress, ""}, {"nobody@contractor.org", "acme"}} {
+	for _, c := range []struct{ email, organization string }{{invitedEmail, "acme"}, {invitedEmail, ""}, {"nobody@contractor.org", "acme"}} {
 		p.post(b, "/login/local/mail", url.Values{"email": {c.email}, "organization": {c.organization}}) // pages do not tell who is invited where
-		wantBrand(t, fmt.Sprint("the code for ", c), p.open(b, "/login/local/code"), c.organization != "")
+		wantBrand(t, fmt.Sprint("the code for ", c), p.getPage(b, "/login/local/code"), c.organization != "")
 		wantBrand(t, fmt.Sprint("a wrong code for ", c), p.post(b, "/login/local/code", url.Values{"code": {"00000000"}}), c.organization != "")
 	}
-	p.take()
-	if _, err := p.nodes[0].services().Local.MailSetup(t.Context(), api.At{Organization: string(p.id)}, api.SetupMail{Email: rootAddress}); err != nil {
+	p.takeEmails()
+	if _, err := p.nodes[0].services().Local.MailSetup(t.Context(), api.Call{Organization: string(p.id)}, api.SetupMail{Email: rootEmail}); err != nil {
 		t.Fatal(err)
 	}
-	if letters := p.take(); len(letters) != 1 || !strings.Contains(letters[0].String(), "/login/emergency?organization=acme") {
-		t.Errorf("the address to keep has no brand: %v", letters)
+	if emails := p.takeEmails(); len(emails) != 1 || !strings.Contains(emails[0].String(), "/login/emergency?organization=acme") {
+		t.Errorf("the address to keep has no brand: %v", emails)
 	}
-	p.link(guestAddress)
-	wantBrand(t, "a link that was replaced", p.open(b, link), true)
+	p.sendEnrollmentLink(invitedEmail)
+	wantBrand(t, "a link that was replaced", p.getPage(b, link), true)
 }
 
-func TestBrand_api(t *testing.T) {
+func TestBrand_apiValidatesAndAuditsChanges(t *testing.T) {
 	t.Parallel()
-	o := newOffice(t)
-	e := o.estate("acme")
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	path, logo := e.path+"/brand", base64.StdEncoding.EncodeToString([]byte(brandLogo))
-	patch := func(body string) ask { return ask{method: "PATCH", path: path, body: body} }
-	var together sync.WaitGroup
+	patch := func(body string) adminRequest { return adminRequest{method: "PATCH", path: path, body: body} }
+	var wg sync.WaitGroup
 	for _, body := range []string{`{"name":" Harbour "}`, `{"color":"FC0"}`, `{"support_url":"it@harbour.example"}`, `{"logo":"data:image/png;base64,` + logo + `"}`} {
-		together.Go(func() { o.do(patch(body)) })
+		wg.Go(func() { o.do(patch(body)) })
 	}
-	together.Wait()
+	wg.Wait()
 	want := api.BrandFields{Name: "Harbour", Color: "#ffcc00", Support: "mailto:it@harbour.example", Logo: "data:image/svg+xml;base64," + logo}
 	for body, field := range map[string]string{
 		`{"name":"` + strings.Repeat("x", 61) + `"}`: "name", `{"name":"a\r\nb"}`: "name", `{"color":"#12"}`: "color",
 		`{"support_url":"http://harbour.example"}`: "support_url", `{"logo":"https://harbour.example/logo.png"}`: "logo", `{"logo":"R0lGODlh"}`: "logo",
 		`{"logo":"` + strings.Repeat("A", 400_000) + `"}`: "logo",
 	} {
-		o.refused(patch(body), http.StatusBadRequest, field)
+		o.wantProblem(patch(body), http.StatusBadRequest, field)
 	}
 	var got api.Brand
-	if err := json.Unmarshal([]byte(o.do(ask{method: "GET", path: path, session: e.owner}).body), &got); err != nil || got.BrandFields != want {
+	if err := json.Unmarshal([]byte(o.do(adminRequest{method: "GET", path: path, session: e.owner}).body), &got); err != nil || got.BrandFields != want {
 		t.Errorf("the owner reads %+v: %v", got, err)
 	}
-	o.must(http.StatusOK, patch(`{"logo":"`+logo+`"}`)) // no change
+	o.mustDo(http.StatusOK, patch(`{"logo":"`+logo+`"}`)) // no change
 	for range 2 {
-		o.must(http.StatusNoContent, ask{method: "DELETE", path: path})
+		o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
 	}
-	audit := o.do(ask{method: "GET", path: e.path + "/audit"}).body
+	audit := o.do(adminRequest{method: "GET", path: e.path + "/audit"}).body
 	if strings.Count(audit, "brand.changed") != 4 || strings.Count(audit, "brand.deleted") != 1 || strings.Count(audit, "sha256:") != 2 || strings.Count(audit, "#ffcc00") != 2 {
 		t.Errorf("the audit log has %s", audit)
 	}
 }
 
-func TestBrand_console(t *testing.T) {
+func TestBrand_isEditableInConsole(t *testing.T) {
 	t.Parallel()
-	o := newOffice(t)
-	e := o.estate("acme")
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	const page = "/console/acme/brand"
 	save := func(file string, typed ...string) reply {
 		var body bytes.Buffer
-		parts, form := multipart.NewWriter(&body), with(untouched(t, o.do(ask{method: "GET", path: page}), "save"), typed...)
+		parts, form := multipart.NewWriter(&body), withFormValues(defaultFormValues(t, o.do(adminRequest{method: "GET", path: page}), "save"), typed...)
 		form.Del("logo")
 		for name := range form {
 			_ = parts.WriteField(name, form.Get(name))
@@ -168,22 +168,22 @@ func TestBrand_console(t *testing.T) {
 		to, _ := parts.CreateFormFile("logo", strings.Repeat("x", min(len(file), 1))) // without a file, browsers send one without a name
 		_, _ = to.Write([]byte(file))
 		_ = parts.Close()
-		return o.do(ask{method: "POST", path: page, body: body.String(), contentType: parts.FormDataContentType()})
+		return o.do(adminRequest{method: "POST", path: page, body: body.String(), contentType: parts.FormDataContentType()})
 	}
 	save(brandLogo, "name", brandName)
 	wantBrand(t, "saved without a file", save("", "color", "navy"), true)
-	if got := e.open(""); len(brandAssets.FindAllString(got.body, -1)) != 3 { // icon, colours and logo
+	if got := e.openPage(""); len(brandAssetPattern.FindAllString(got.body, -1)) != 3 { // icon, colours and logo
 		t.Errorf("the owner's console:\n%s", got.body)
 	}
-	wantBrand(t, "the region's console", o.do(ask{method: "GET", path: "/region"}), false)
+	wantBrand(t, "the region's console", o.do(adminRequest{method: "GET", path: "/region"}), false)
 	for file, reason := range map[string]string{"GIF89a": "is not a PNG", strings.Repeat("x", 300<<10): "larger than 256 KiB"} {
 		got := save(file, "name", "Typed")
-		if got.status != http.StatusBadRequest || !strings.Contains(got.body, reason) || untouched(t, got, "save").Get("name") != "Typed" || len(got.body) > 50_000 {
+		if got.status != http.StatusBadRequest || !strings.Contains(got.body, reason) || defaultFormValues(t, got, "save").Get("name") != "Typed" || len(got.body) > 50_000 {
 			t.Errorf("%s: %d\n%.50000s", reason, got.status, got.body)
 		}
 	}
 	do := func(form string) reply {
-		return o.do(ask{method: "POST", path: page, body: form, contentType: "application/x-www-form-urlencoded"})
+		return o.do(adminRequest{method: "POST", path: page, body: form, contentType: "application/x-www-form-urlencoded"})
 	}
 	if got := do("do=remove-logo"); strings.Contains(got.body, "/logo.") || !strings.Contains(got.body, "/brand.") {
 		t.Errorf("without the logo:\n%s", got.body)
@@ -194,14 +194,16 @@ func TestBrand_console(t *testing.T) {
 // The stored logo is not checked again: one from an earlier release may not pass.
 func TestBrand_storedLogoDoesNotBlockOtherChanges(t *testing.T) {
 	t.Parallel()
-	o := newOffice(t)
-	e := o.estate("acme")
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	const logo = `<svg xmlns="http://www.w3.org/2000/svg"><style>@import "fonts.css";</style></svg>`
-	patch := func(body string) ask { return ask{method: "PATCH", path: e.path + "/brand", body: body} }
-	o.refused(patch(`{"logo":"`+base64.StdEncoding.EncodeToString([]byte(logo))+`"}`), http.StatusBadRequest, "logo")
+	patch := func(body string) adminRequest {
+		return adminRequest{method: "PATCH", path: e.path + "/brand", body: body}
+	}
+	o.wantProblem(patch(`{"logo":"`+base64.StdEncoding.EncodeToString([]byte(logo))+`"}`), http.StatusBadRequest, "logo")
 	id := directory.OrganizationID(e.path[strings.LastIndexByte(e.path, '/')+1:])
-	o.ledger.Must(id, &command.PutBrand{BrandFields: directory.BrandFields{Logo: logo}})
-	o.must(http.StatusOK, patch(`{"color":"navy"}`))
+	o.ledger.MustApply(id, &command.PutBrand{BrandFields: directory.BrandFields{Logo: logo}})
+	o.mustDo(http.StatusOK, patch(`{"color":"navy"}`))
 	if org, _ := o.ledger.FSM.View().Organization(id); org.Brand().Logo != logo || org.Brand().Color != "#000080" {
 		t.Errorf("the brand is %+v", org.Brand())
 	}

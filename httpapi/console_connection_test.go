@@ -14,58 +14,58 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// owned is a tenant with an owner who is signed in.
-func owned(t *testing.T) (*world, *tenant, *oidctest.Browser) {
+// newTenantWithOwner is a tenant with an owner who is signed in.
+func newTenantWithOwner(t *testing.T) (*testEnv, *tenant, *oidctest.Browser) {
 	t.Helper()
-	w := newWorld(t, false)
-	x := w.tenant("acme", "acme.example")
-	x.propose(&command.ChangeGrants{Put: []command.Grant{{User: x.both("ada", "ada@acme.example"), Role: directory.RoleOwner}}})
+	w := newTestEnv(t, false)
+	x := w.addTenant("acme", "acme.example")
+	x.propose(&command.ChangeGrants{Put: []command.Grant{{User: x.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}}})
 	b := w.browser()
 	w.signIn(b, "ada@acme.example")
 	return w, x, b
 }
 
-// shows opens a page of the console and checks what it has on it.
-func (x *tenant) shows(b *oidctest.Browser, path string, with, without []string) reply {
-	x.world.t.Helper()
-	page := x.world.get(b, "/console/acme"+path)
-	for _, text := range with {
+// checkConsolePage opens a page of the console and checks what it has on it.
+func (x *tenant) checkConsolePage(b *oidctest.Browser, path string, present, absent []string) reply {
+	x.env.t.Helper()
+	page := x.env.get(b, "/console/acme"+path)
+	for _, text := range present {
 		if !strings.Contains(page.body, text) {
-			x.world.t.Errorf("%s: %d without %q\n%s", path, page.status, text, page.body)
+			x.env.t.Errorf("%s: %d without %q\n%s", path, page.status, text, page.body)
 		}
 	}
-	for _, text := range without {
+	for _, text := range absent {
 		if strings.Contains(page.body, text) {
-			x.world.t.Errorf("%s: %d with %q\n%s", path, page.status, text, page.body)
+			x.env.t.Errorf("%s: %d with %q\n%s", path, page.status, text, page.body)
 		}
 	}
 	return page
 }
 
-// sends sends a form of the console, and goes where the answer leads.
-func (x *tenant) sends(b *oidctest.Browser, path string, form url.Values) reply {
-	x.world.t.Helper()
-	got := x.world.do(b, http.MethodPost, path, form)
+// submitConsoleForm sends a form of the console, and goes where the answer leads.
+func (x *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.Values) reply {
+	x.env.t.Helper()
+	got := x.env.do(b, http.MethodPost, path, form)
 	if to := got.header.Get("Location"); got.status == http.StatusSeeOther {
-		return x.world.get(b, to)
+		return x.env.get(b, to)
 	}
 	return got
 }
 
 // The form for a change of a connection, sent as it is, changes nothing, whatever happens until it is in force.
-func TestField_console01_uneditedForm(t *testing.T) {
-	w, x, b := owned(t)
+func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
+	w, x, b := newTenantWithOwner(t)
 	page := "/console/acme/connect/generic?connection=" + string(x.connection)
-	form := untouched(t, reply{body: w.get(b, page).body}, "create")
-	made := w.do(b, http.MethodPost, page, form)
-	request := made.header.Get("Location")
-	if made.status != http.StatusSeeOther {
-		t.Fatalf("%d\n%s", made.status, made.body)
+	form := defaultFormValues(t, reply{body: w.get(b, page).body}, "create")
+	created := w.do(b, http.MethodPost, page, form)
+	request := created.header.Get("Location")
+	if created.status != http.StatusSeeOther {
+		t.Fatalf("%d\n%s", created.status, created.body)
 	}
 	if got := w.get(b, request); strings.Contains(got.body, "Changes") {
 		t.Errorf("an unedited form would change something\n%s", got.body)
 	}
-	service, operator := w.nodes[0].services().Console, api.At{Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(x.id)}
+	service, operator := w.nodes[0].services().Console, api.Call{Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(x.id)}
 	var patch api.Patch[api.OrganizationChange]
 	if err := patch.UnmarshalJSON([]byte(`{"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`)); err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func TestField_console01_uneditedForm(t *testing.T) {
 	if _, err = api.Run(t.Context(), service, api.Do.ApproveConnectionRequest, operator, api.ConnectionRequestApproval{ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version}}); err != nil {
 		t.Fatal(err)
 	}
-	if got := x.sends(b, request, url.Values{"do": {"activate"}}); !strings.Contains(got.body, "Single sign-on is enabled. People now sign in through your identity provider.") {
+	if got := x.submitConsoleForm(b, request, url.Values{"do": {"activate"}}); !strings.Contains(got.body, "Single sign-on is enabled. People now sign in through your identity provider.") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
 	if o := x.record(); len(o.BreakGlass) != 1 || !o.Phone.MayChange || !o.Phone.MustConfirm {
@@ -91,52 +91,52 @@ func TestField_console01_uneditedForm(t *testing.T) {
 }
 
 // A connection that never signed anybody in says so, where it is and on the overview, and so does one with a domain that nobody proved.
-func TestField_console06_connectionThatNobodyUsed(t *testing.T) {
-	_, x, b := owned(t)
-	x.shows(b, "/sign-in", nil, []string{"Nobody has signed in through this connection yet"})
-	other := x.subsidiary("new.example")
-	x.shows(b, "/sign-in", []string{"Nobody has signed in through this connection yet", "when these domains are verified: new.example"}, nil)
-	x.shows(b, "", []string{"Nobody has signed in through " + strings.TrimPrefix(other.provider.Issuer(), "https://")}, nil)
+func TestConsole_flagsUnusedConnection(t *testing.T) {
+	_, x, b := newTenantWithOwner(t)
+	x.checkConsolePage(b, "/sign-in", nil, []string{"Nobody has signed in through this connection yet"})
+	other := x.addSubsidiary("new.example")
+	x.checkConsolePage(b, "/sign-in", []string{"Nobody has signed in through this connection yet", "when these domains are verified: new.example"}, nil)
+	x.checkConsolePage(b, "", []string{"Nobody has signed in through " + strings.TrimPrefix(other.provider.Issuer(), "https://")}, nil)
 }
 
 // Whoever is refused at an emergency address is refused for that, in the log as in a test.
-func TestField_console08_reasonThatDecided(t *testing.T) {
-	w, x, _ := owned(t)
-	sub := x.subsidiary("sub.example") // takes newcomers
-	x.emergency("it@acme.example")
-	sub.person("it", "it@acme.example", nil)
-	sub.person("far", "far@else.example", nil)
+func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
+	w, x, _ := newTenantWithOwner(t)
+	sub := x.addSubsidiary("sub.example") // takes newcomers
+	x.setBreakGlass("it@acme.example")
+	sub.addIdPUser("it", "it@acme.example", nil)
+	sub.addIdPUser("far", "far@else.example", nil)
 	for email, want := range map[string]struct {
 		reason oidc.Reason
-		words  string
+		text   string
 	}{
 		"it@acme.example":  {oidc.ReasonNewcomerReserved, "the root user first changes it at /account/keys"},
 		"far@else.example": {oidc.ReasonNewcomerDomain, "not in a verified domain of this connection"},
 	} {
 		other := w.browser()
-		at := w.initiate(other, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
-		w.refused(other, w.get(other, w.authorize(other, at, email)), want.reason)
+		idpURL := w.initiate(other, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
+		w.wantRefusal(other, w.get(other, w.authenticateAtIdP(other, idpURL, email)), want.reason)
 
 		b := w.browser()
 		w.signIn(b, "ada@acme.example")
 		b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(sub.provider.Issuer(), u.Scheme+"://"+u.Host) }
-		begun := w.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{"do": {"test"}, "connection": {string(sub.connection)}})
+		started := w.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{"do": {"test"}, "connection": {string(sub.connection)}})
 		b.StopAt = nil
-		if begun.status != http.StatusSeeOther {
-			t.Fatalf("the test does not begin: %d\n%s", begun.status, begun.body)
+		if started.status != http.StatusSeeOther {
+			t.Fatalf("the test does not begin: %d\n%s", started.status, started.body)
 		}
-		if got := w.get(b, w.authorize(b, begun.header.Get("Location"), email)); !strings.Contains(got.body, want.words) {
+		if got := w.get(b, w.authenticateAtIdP(b, started.header.Get("Location"), email)); !strings.Contains(got.body, want.text) {
 			t.Errorf("the test of %s: %d\n%s", email, got.status, got.body)
 		}
 	}
 }
 
 // A guest sees nothing of whether an emergency address is ready, because a guest may not know.
-func TestField_console09_guestAndEmergencyAddress(t *testing.T) {
-	w, x, b := owned(t)
-	x.emergency("it@acme.example")
-	x.shows(b, "/sign-in", []string{"it@acme.example", "sign-in not set up yet"}, []string{">ready"})
-	link, err := api.Run(t.Context(), w.nodes[0].services().Console, api.Do.CreateSetupLink, api.At{
+func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
+	w, x, b := newTenantWithOwner(t)
+	x.setBreakGlass("it@acme.example")
+	x.checkConsolePage(b, "/sign-in", []string{"it@acme.example", "sign-in not set up yet"}, []string{">ready"})
+	link, err := api.Run(t.Context(), w.nodes[0].services().Console, api.Do.CreateSetupLink, api.Call{
 		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(x.id),
 	}, api.NewSetupLink{Steps: []string{"sign-in"}})
 	if err != nil {
@@ -145,31 +145,31 @@ func TestField_console09_guestAndEmergencyAddress(t *testing.T) {
 	guest := w.browser()
 	address, _ := url.Parse(string(link.URL))
 	w.do(guest, http.MethodPost, address.Path, nil)
-	x.shows(guest, "/sign-in", []string{"it@acme.example"}, []string{">ready", "sign-in not set up yet", "Disable"})
+	x.checkConsolePage(guest, "/sign-in", []string{"it@acme.example"}, []string{">ready", "sign-in not set up yet", "Disable"})
 }
 
 // A refused new secret is spoken of until it is over, the overview is red while the last person was refused and says why, and it says when the
 // operator asks for changes.
-func TestField_console10_warningsLastAsLongAsTheTrouble(t *testing.T) {
-	w, x, b := owned(t)
-	const refuses, red = "rejects the new", `<span class="dot bad">`
+func TestConsole_warningsStayUntilResolved(t *testing.T) {
+	w, x, b := newTenantWithOwner(t)
+	const secretWarning, red = "rejects the new", `<span class="dot bad">`
 	w.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{"do": {"replace-secret"}, "connection": {string(x.connection)}, "client_secret": {"wrong"}, "replace_newest": {"true"}})
 	for range 2 {
-		x.shows(b, "/sign-in", []string{refuses}, nil)
-		x.shows(b, "", []string{refuses}, []string{red})
+		x.checkConsolePage(b, "/sign-in", []string{secretWarning}, nil)
+		x.checkConsolePage(b, "", []string{secretWarning}, []string{red})
 	}
 	w.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
 		"do": {"replace-secret"}, "connection": {string(x.connection)}, "client_secret": {"client secret of acme"}, "replace_newest": {"true"},
 	})
-	x.shows(b, "/sign-in", nil, []string{refuses})
-	x.shows(b, "", nil, []string{refuses})
+	x.checkConsolePage(b, "/sign-in", nil, []string{secretWarning})
+	x.checkConsolePage(b, "", nil, []string{secretWarning})
 
 	x.propose(&command.RecordRefusals{Rows: []directory.SignIn{{
-		At: directory.Time(w.ledger.Now().UnixMicro()), Way: directory.WayProvider, Reason: string(oidc.ReasonNotProvisioned), Reference: "4F2A9C01", Connection: x.connection,
+		At: directory.Time(w.ledger.Now().UnixMicro()), Method: directory.SignInProvider, Reason: string(oidc.ReasonNotProvisioned), Reference: "4F2A9C01", Connection: x.connection,
 	}}})
-	x.shows(b, "", []string{red, "No person here matches this account."}, nil)
+	x.checkConsolePage(b, "", []string{red, "No person here matches this account."}, nil)
 	w.signIn(w.browser(), "ada@acme.example")
-	x.shows(b, "", nil, []string{red, "No person here matches this account."})
+	x.checkConsolePage(b, "", nil, []string{red, "No person here matches this account."})
 
 	x.propose(&command.PutConnectionRequest{ID: "r", Connection: "new", ConnectionRequestChoices: directory.ConnectionRequestChoices{
 		Issuer: "https://idp.example", ClientID: "new", ClientSecret: seal.Sealed("x"),
@@ -177,25 +177,25 @@ func TestField_console10_warningsLastAsLongAsTheTrouble(t *testing.T) {
 	}})
 	x.propose(&command.StepConnectionRequest{ID: "r", To: directory.ConnectionRequestSubmitted})
 	x.propose(&command.StepConnectionRequest{ID: "r", To: directory.ConnectionRequestReturned, Note: "Please use another client."})
-	x.shows(b, "", []string{"The operator has requested changes to your request for Head office."}, nil)
+	x.checkConsolePage(b, "", []string{"The operator has requested changes to your request for Head office."}, nil)
 }
 
 // An owner tests a connection and switches it off and on where it is shown, and learns first who could not sign in any more.
-func TestField_console15_whereItIsShown(t *testing.T) {
-	w, x, b := owned(t)
-	x.both("bob", "bob@acme.example")
-	page := x.shows(b, "/sign-in", []string{"Test sign-in"}, nil)
-	form := untouched(t, reply{body: page.body}, "disable")
-	question := w.do(b, http.MethodPost, "/console/acme/sign-in", form)
-	if !strings.Contains(question.body, "2 people could no longer sign in.") || !strings.Contains(question.body, "bob@acme.example") {
-		t.Fatalf("%d\n%s", question.status, question.body)
+func TestConsole_confirmsBeforeDisablingConnection(t *testing.T) {
+	w, x, b := newTenantWithOwner(t)
+	x.addProvisionedUser("bob", "bob@acme.example")
+	page := x.checkConsolePage(b, "/sign-in", []string{"Test sign-in"}, nil)
+	form := defaultFormValues(t, reply{body: page.body}, "disable")
+	confirmPage := w.do(b, http.MethodPost, "/console/acme/sign-in", form)
+	if !strings.Contains(confirmPage.body, "2 people could no longer sign in.") || !strings.Contains(confirmPage.body, "bob@acme.example") {
+		t.Fatalf("%d\n%s", confirmPage.status, confirmPage.body)
 	}
-	if c := x.held(); !c.Enabled {
+	if c := x.storedConnection(); !c.Enabled {
 		t.Fatal("the question was the answer")
 	}
-	sure := untouched(t, reply{body: question.body}, "disable-now")
-	w.do(b, http.MethodPost, "/console/acme/sign-in", sure)
-	if c := x.held(); c.Enabled {
+	confirmForm := defaultFormValues(t, reply{body: confirmPage.body}, "disable-now")
+	w.do(b, http.MethodPost, "/console/acme/sign-in", confirmForm)
+	if c := x.storedConnection(); c.Enabled {
 		t.Error("the connection is still on")
 	}
 	if status, _ := w.session(b); status != http.StatusUnauthorized {
@@ -203,21 +203,21 @@ func TestField_console15_whereItIsShown(t *testing.T) {
 	}
 }
 
-func (x *tenant) held() *directory.Connection {
-	o, _ := x.world.ledger.FSM.View().Organization(x.id)
+func (x *tenant) storedConnection() *directory.Connection {
+	o, _ := x.env.ledger.FSM.View().Organization(x.id)
 	c, _ := o.Connection(x.connection)
 	return c
 }
 
 // The form has what the API has, and the page leads to setup links.
-func TestField_console16_formAndSetUpLinks(t *testing.T) {
-	w, x, b := owned(t)
-	x.shows(b, "/sign-in", []string{`href="keys#links"`}, nil)
+func TestConsole_connectionFormAcceptsAdvancedSettings(t *testing.T) {
+	w, x, b := newTenantWithOwner(t)
+	x.checkConsolePage(b, "/sign-in", []string{`href="keys#links"`}, nil)
 	page := "/console/acme/connect/generic"
-	form := untouched(t, reply{body: w.get(b, page).body}, "create")
+	form := defaultFormValues(t, reply{body: w.get(b, page).body}, "create")
 	form["scopes"], form["phone.may_change"], form["phone.must_confirm"] = []string{"groups\r\nteams"}, []string{"false", "true"}, []string{"false"}
 	form["issuer"], form["client_id"], form["client_secret"], form["name"] = []string{x.provider.Issuer()}, []string{"second"}, []string{"hush"}, []string{"Head office"}
-	got := x.sends(b, page, form)
+	got := x.submitConsoleForm(b, page, form)
 	if got.status != http.StatusOK {
 		t.Fatalf("%d\n%s", got.status, got.body)
 	}
@@ -229,19 +229,19 @@ func TestField_console16_formAndSetUpLinks(t *testing.T) {
 }
 
 // All that is wrong with the form stands at its fields, and the secret need not be typed again.
-func TestField_console17_faultsOfAConnection(t *testing.T) {
-	w, x, b := owned(t)
+func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
+	w, x, b := newTenantWithOwner(t)
 	page := "/console/acme/connect/generic"
-	form := untouched(t, reply{body: w.get(b, page).body}, "create")
+	form := defaultFormValues(t, reply{body: w.get(b, page).body}, "create")
 	form["issuer"], form["client_id"], form["client_secret"] = []string{x.provider.Issuer()}, []string{"second"}, []string{"hush hush"}
 	form["domains"], form["scopes"], form["break_glass"] = []string{"gmail.com"}, []string{`a"b`}, []string{"it@else.example"}
 	got := w.do(b, http.MethodPost, page, form)
 	if n := strings.Count(got.body, `class="fault"`); got.status != http.StatusBadRequest || n != 3 || strings.Contains(got.body, "hush hush") {
 		t.Fatalf("%d with %d faults\n%s", got.status, n, got.body)
 	}
-	again := untouched(t, reply{body: got.body}, "create")
-	again["domains"], again["scopes"], again["break_glass"] = nil, nil, nil
-	if got := x.sends(b, page, again); got.status != http.StatusOK || !strings.Contains(got.body, "Submit for review") {
+	retry := defaultFormValues(t, reply{body: got.body}, "create")
+	retry["domains"], retry["scopes"], retry["break_glass"] = nil, nil, nil
+	if got := x.submitConsoleForm(b, page, retry); got.status != http.StatusOK || !strings.Contains(got.body, "Submit for review") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
 	var secret seal.Sealed
@@ -256,31 +256,31 @@ func TestField_console17_faultsOfAConnection(t *testing.T) {
 
 // A connection that names no domain has all of them. The form of a second connection suggests none of these: submitted unchanged, it redirects
 // nobody, and the page says that nobody is led to the new connection.
-func TestField_console07_secondConnection(t *testing.T) {
-	w, x, b := owned(t)
-	form := untouched(t, reply{body: w.get(b, "/console/acme/connect/generic").body}, "create")
+func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
+	w, x, b := newTenantWithOwner(t)
+	form := defaultFormValues(t, reply{body: w.get(b, "/console/acme/connect/generic").body}, "create")
 	if form.Get("domains") != "" {
 		t.Errorf("%q is filled in, which leads to another connection", form.Get("domains"))
 	}
 	x.propose(&command.PutConnection{ID: "second", Issuer: x.provider.Issuer(), ClientID: "second", Enabled: true})
-	name := x.world.get(b, "/console/acme/sign-in").body
-	if !strings.Contains(name, "This connection is not used, because all your domains belong to ") || strings.Count(name, "all verified domains") != 1 {
-		t.Errorf("two connections have all domains\n%s", name)
+	body := x.env.get(b, "/console/acme/sign-in").body
+	if !strings.Contains(body, "This connection is not used, because all your domains belong to ") || strings.Count(body, "all verified domains") != 1 {
+		t.Errorf("two connections have all domains\n%s", body)
 	}
-	x.subsidiary("new.example")
-	x.shows(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
+	x.addSubsidiary("new.example")
+	x.checkConsolePage(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
 }
 
 // A change that is under way is gone on with, from the connection and from a form that was opened before.
-func TestField_console07_changeUnderWay(t *testing.T) {
-	w, x, b := owned(t)
+func TestConsole_linksToPendingConnectionChange(t *testing.T) {
+	w, x, b := newTenantWithOwner(t)
 	page := "/connect/generic?connection=" + string(x.connection)
-	form := untouched(t, reply{body: w.get(b, "/console/acme"+page).body}, "create")
+	form := defaultFormValues(t, reply{body: w.get(b, "/console/acme"+page).body}, "create")
 	request := w.do(b, http.MethodPost, "/console/acme"+page, form).header.Get("Location")
 	link := `href="` + strings.TrimPrefix(request, "/console/acme/") + `"`
-	x.shows(b, "/sign-in", []string{link + ">Continue the change"}, []string{"Edit connection"})
-	again := x.sends(b, "/console/acme"+page, form)
-	if again.status != http.StatusConflict || !strings.Contains(again.body, `<a href="`+request+`">Open</a>`) || strings.Contains(again.body, "Request "+request[strings.LastIndexByte(request, '/')+1:]) {
-		t.Errorf("%d does not lead to %s\n%s", again.status, request, again.body)
+	x.checkConsolePage(b, "/sign-in", []string{link + ">Continue the change"}, []string{"Edit connection"})
+	resubmitted := x.submitConsoleForm(b, "/console/acme"+page, form)
+	if resubmitted.status != http.StatusConflict || !strings.Contains(resubmitted.body, `<a href="`+request+`">Open</a>`) || strings.Contains(resubmitted.body, "Request "+request[strings.LastIndexByte(request, '/')+1:]) {
+		t.Errorf("%d does not lead to %s\n%s", resubmitted.status, request, resubmitted.body)
 	}
 }

@@ -16,40 +16,40 @@ import (
 )
 
 // No role is chosen beforehand on a person's page, and whoever makes somebody an owner is asked by name, also with an invitation.
-func TestField_console05_ownersOnPurpose(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	ann := "/people/" + e.names["user"]
+func TestConsole_confirmsNewOwners(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	ann := "/people/" + e.params["user"]
 	role := func(path string) string {
 		t.Helper()
-		return o.must(http.StatusOK, ask{method: "GET", path: e.path + "/users/" + path + "/access"})["role"].(string)
+		return o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users/" + path + "/access"})["role"].(string)
 	}
-	give := untouched(t, e.open(ann), "give")
-	if give.Get("role") != "" {
-		t.Errorf("%q is chosen beforehand", give.Get("role"))
+	roleForm := defaultFormValues(t, e.openPage(ann), "give")
+	if roleForm.Get("role") != "" {
+		t.Errorf("%q is chosen beforehand", roleForm.Get("role"))
 	}
-	if got := e.send(ann, give); got.status != http.StatusBadRequest || !strings.Contains(got.body, "Choose a role.") {
+	if got := e.submitAsOwner(ann, roleForm); got.status != http.StatusBadRequest || !strings.Contains(got.body, "Choose a role.") {
 		t.Errorf("no role: %d\n%s", got.status, got.body)
 	}
-	question := e.send(ann, with(give, "role", "owner"))
-	if !strings.Contains(question.body, "Make ann@acme.example an owner?") || role(e.names["user"]) != "member" {
-		t.Fatalf("nobody asks: %s\n%s", role(e.names["user"]), question.body)
+	confirmPage := e.submitAsOwner(ann, withFormValues(roleForm, "role", "owner"))
+	if !strings.Contains(confirmPage.body, "Make ann@acme.example an owner?") || role(e.params["user"]) != "member" {
+		t.Fatalf("nobody asks: %s\n%s", role(e.params["user"]), confirmPage.body)
 	}
-	if e.send(ann, untouched(t, question, "give")); role(e.names["user"]) != "owner" {
-		t.Errorf("after the answer: %s", role(e.names["user"]))
+	if e.submitAsOwner(ann, defaultFormValues(t, confirmPage, "give")); role(e.params["user"]) != "owner" {
+		t.Errorf("after the answer: %s", role(e.params["user"]))
 	}
-	invite := with(untouched(t, e.open("/people"), "invite"), "email", "kim@acme.example", "role", "owner")
-	if question := e.send("/people", invite); !strings.Contains(question.body, "Make kim@acme.example an owner?") || strings.Contains(e.open("/people").body, "kim@") {
-		t.Errorf("an invitation makes an owner without a question\n%s", question.body)
+	invite := withFormValues(defaultFormValues(t, e.openPage("/people"), "invite"), "email", "kim@acme.example", "role", "owner")
+	if confirmPage := e.submitAsOwner("/people", invite); !strings.Contains(confirmPage.body, "Make kim@acme.example an owner?") || strings.Contains(e.openPage("/people").body, "kim@") {
+		t.Errorf("an invitation makes an owner without a question\n%s", confirmPage.body)
 	}
 }
 
 // What a question says agrees with itself, and the last day of a secret is the day that was typed, wherever the reader is: no script moves it.
-func TestField_console11_dialogsAndDays(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	empty := o.must(http.StatusCreated, ask{method: "POST", path: "/api/v1/organizations", body: `{"name":"Empty","slug":"empty"}`})["id"].(string)
-	got := o.do(ask{
+func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	empty := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/organizations", body: `{"name":"Empty","slug":"empty"}`})["id"].(string)
+	got := o.do(adminRequest{
 		method: "POST", path: "/region/organizations", body: url.Values{"do": {"suspend"}, "id": {empty}, "name": {"Empty"}}.Encode(),
 		contentType: "application/x-www-form-urlencoded", site: "same-origin",
 	})
@@ -61,23 +61,23 @@ func TestField_console11_dialogsAndDays(t *testing.T) {
 		ID: "dated", Issuer: entraIssuer(tenantA), ClientID: "dated", Enabled: true,
 		SecretExpires: directory.Time(time.Date(2031, 5, 8, 0, 0, 0, 0, time.UTC).UnixMicro()), // the 7th is the last day
 	})
-	if page := e.open("/sign-in").body; !strings.Contains(page, "May 7, 2031") || strings.Contains(page, "2031-05-08") {
+	if page := e.openPage("/sign-in").body; !strings.Contains(page, "May 7, 2031") || strings.Contains(page, "2031-05-08") {
 		t.Errorf("the last day is another one\n%s", page)
 	}
 }
 
 // People stand in the order of their names, with their number, on all pages; names are found by any part, without accents too.
-func TestField_console14_people(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+func TestConsole_sortsAndSearchesUsers(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	names := []string{"zoe Young", "Jürgen Müller", "Ann Able", "Ágnes Nagy", "Øystein", "anna b", "李小龍"}
 	for i, name := range names {
-		e.make("/users", fmt.Sprintf(`{"email":"p%d@acme.example","display_name":%q}`, i, name))
+		e.create("/users", fmt.Sprintf(`{"email":"p%d@acme.example","display_name":%q}`, i, name))
 	}
 	list := func(query string) (found []string, total any) {
 		t.Helper()
 		for token := ""; ; {
-			page := o.must(http.StatusOK, ask{method: "GET", path: e.path + "/users?order=name&page_size=2&page_token=" + token + query})
+			page := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users?order=name&page_size=2&page_token=" + token + query})
 			for _, user := range page["users"].([]any) {
 				found = append(found, user.(map[string]any)["display_name"].(string))
 			}
@@ -98,55 +98,55 @@ func TestField_console14_people(t *testing.T) {
 	if got, total := list("&role=member&search=ann"); !slices.Equal(got, []string{"Ann Able", "ann@acme.example", "anna b"}) || total != 3.0 {
 		t.Errorf("with a role: %v %v", total, got)
 	}
-	page := e.open("/people").body
+	page := e.openPage("/people").body
 	if !strings.Contains(page, "9 people") || strings.Index(page, "Ágnes Nagy") > strings.Index(page, "zoe Young") {
 		t.Errorf("the page has another order, or no count\n%s", page)
 	}
 	for query, status := range map[string]int{"?order=age": http.StatusBadRequest, "?order=name&page_token=eA": http.StatusBadRequest} {
-		if got := o.do(ask{method: "GET", path: e.path + "/users" + query}); got.status != status {
+		if got := o.do(adminRequest{method: "GET", path: e.path + "/users" + query}); got.status != status {
 			t.Errorf("%s: %d", query, got.status)
 		}
 	}
 }
 
 // Groups and teams are found by any part of their names; suggestions end with how many there are.
-func TestField_console14_groupsAndTeams(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+func TestConsole_searchesGroupsAndTeams(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	for i := range 500 {
 		name := fmt.Sprintf("A group with quite a long name %03d", i)
 		e.propose(&command.CreateGroup{ID: directory.ResourceID(fmt.Sprintf("group-%03d", i)), Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 			DisplayName: name, DisplayNameKey: directory.Fold(name),
 		}})
 	}
-	e.group("Büro Süd")
-	e.make("/teams", `{"name":"Café Nord"}`)
+	e.putSCIMGroup("Büro Süd")
+	e.create("/teams", `{"name":"Café Nord"}`)
 	for path, name := range map[string]string{
 		"/groups?search=sud": "Büro Süd", "/groups?search=name+499": "name 499", "/teams?search=cafe": "Café Nord", "/teams?search=nord": "Café Nord", "/teams?search=buro": "Büro Süd",
 		"/groups?prefix=b%C3%BC": "Büro Süd", // an address of before
 	} {
-		if page := e.open(path).body; !strings.Contains(page, name) || strings.Contains(page, "name 001") || !regexp.MustCompile(`>1 (group|team)\.`).MatchString(page) {
+		if page := e.openPage(path).body; !strings.Contains(page, name) || strings.Contains(page, "name 001") || !regexp.MustCompile(`>1 (group|team)\.`).MatchString(page) {
 			t.Errorf("%s does not find %s alone\n%s", path, name, page)
 		}
 	}
 	for _, path := range []string{"/rules", "/people"} {
-		if page := e.open(path).body; !regexp.MustCompile(`>\d+ of 50\d shown; type to search</option></datalist>`).MatchString(page) {
+		if page := e.openPage(path).body; !regexp.MustCompile(`>\d+ of 50\d shown; type to search</option></datalist>`).MatchString(page) {
 			t.Errorf("%s: suggestions do not say how many there are\n%s", path, page)
 		}
 	}
 }
 
 // Whoever has a setup link finds no link that is closed to them. The lock in a list says what it means without being touched.
-func TestField_console18_guestsAndLocks(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	e.group("Sales", e.provisioned("sam")) // the provider has come
-	made := o.must(http.StatusCreated, ask{method: "POST", path: e.path + "/setup-links", body: `{"name":"Kim","steps":["sign-in","domains","directory-sync"]}`})
-	visit := o.follow("GET", pathOf(t, made), "/console/acme/sign-in")
-	guest := func(path string) reply { return o.do(ask{method: "GET", path: path, visit: visit}) }
-	for _, path := range []string{"/sign-in", "/domains", "/directory-sync", "/requests/" + e.names["request"], "/connect/okta"} {
+func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	e.putSCIMGroup("Sales", e.provisionUser("sam")) // the provider has come
+	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/setup-links", body: `{"name":"Kim","steps":["sign-in","domains","directory-sync"]}`})
+	linkCookie := o.followLink("GET", linkPath(t, created), "/console/acme/sign-in")
+	getAsGuest := func(path string) reply { return o.do(adminRequest{method: "GET", path: path, linkCookie: linkCookie}) }
+	for _, path := range []string{"/sign-in", "/domains", "/directory-sync", "/requests/" + e.params["request"], "/connect/okta"} {
 		path = "/console/acme" + path
-		page := guest(path)
+		page := getAsGuest(path)
 		if page.status != http.StatusOK {
 			t.Errorf("%s: %d\n%s", path, page.status, page.body)
 		}
@@ -155,34 +155,34 @@ func TestField_console18_guestsAndLocks(t *testing.T) {
 			if err != nil || to.Host != "" {
 				continue
 			}
-			if got := guest(to.RequestURI()); got.status == http.StatusForbidden {
+			if got := getAsGuest(to.RequestURI()); got.status == http.StatusForbidden {
 				t.Errorf("%s leads to %s, which is closed", path, link[1])
 			}
 		}
 	}
-	e.send("/domains", url.Values{"do": {"claim"}, "name": {"new.example"}})
-	e.make("/scim-clients", `{"name":"Okta","redirect_uris":["https://okta.example/callback"]}`)
-	for path, closed := range map[string][]string{"/requests/" + e.names["request"]: {"delete"}, "/directory-sync": {"create-client", "approve-client", "delete-client", "revoke-token", "pause"}, "/domains": {"remove"}} {
-		for _, do := range closed {
-			if button := `name="do" value="` + do + `"`; strings.Contains(guest("/console/acme"+path).body, button) || !strings.Contains(e.open(path).body, button) {
+	e.submitAsOwner("/domains", url.Values{"do": {"claim"}, "name": {"new.example"}})
+	e.create("/scim-clients", `{"name":"Okta","redirect_uris":["https://okta.example/callback"]}`)
+	for path, forbidden := range map[string][]string{"/requests/" + e.params["request"]: {"delete"}, "/directory-sync": {"create-client", "approve-client", "delete-client", "revoke-token", "pause"}, "/domains": {"remove"}} {
+		for _, do := range forbidden {
+			if button := `name="do" value="` + do + `"`; strings.Contains(getAsGuest("/console/acme"+path).body, button) || !strings.Contains(e.openPage(path).body, button) {
 				t.Errorf("%s: %s is there for a guest, or for nobody", path, do)
 			}
 		}
 	}
 	for path, text := range map[string]string{"/people": "You can change these only at your identity provider.", "/teams": "You can change these only at your identity provider."} {
-		if page := e.open(path).body; !strings.Contains(page, text) {
+		if page := e.openPage(path).body; !strings.Contains(page, text) {
 			t.Errorf("%s does not say what the lock means\n%s", path, page)
 		}
 	}
 }
 
 // A refusal names all faults, each at its field, with the first one in focus; a secret that was typed goes on with the form and never stands in the page.
-func TestField_console17_faultsAndSecrets(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	settings := with(untouched(t, e.open("/settings"), "save"), "name", "Mine", "scim_principal", "My own")
-	o.must(http.StatusOK, ask{method: "PATCH", path: e.path, body: `{"name":"Theirs","scim_principal":"Their own"}`})
-	got := e.send("/settings", settings)
+func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	settings := withFormValues(defaultFormValues(t, e.openPage("/settings"), "save"), "name", "Mine", "scim_principal", "My own")
+	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"name":"Theirs","scim_principal":"Their own"}`})
+	got := e.submitAsOwner("/settings", settings)
 	for text, times := range map[string]int{
 		`<a href="#name">`: 1, `<a href="#scim_principal">`: 1, `aria-invalid="true"`: 2, `autofocus`: 1, "“Theirs”": 2, "“Their own”": 2, `role="alert"`: 1,
 	} {
@@ -192,26 +192,26 @@ func TestField_console17_faultsAndSecrets(t *testing.T) {
 	}
 
 	const secret = "dont-show-me" // in place of "hush"
-	sealed := func() int {
+	sealedLen := func() int {
 		o, _ := e.view().Organization(e.id)
-		request, _ := o.ConnectionRequest(directory.ConnectionRequestID(e.names["request"]))
+		request, _ := o.ConnectionRequest(directory.ConnectionRequestID(e.params["request"]))
 		return len(request.ClientSecret)
 	}
-	before := sealed()
-	page := "/requests/" + e.names["request"]
-	refused := e.send(page, with(untouched(t, e.open(page), "edit"), "issuer", "no address", "client_secret", secret))
-	again := untouched(t, refused, "edit")
-	if refused.status != http.StatusBadRequest || strings.Contains(refused.body, secret) || again.Get("client_secret") != "" || again.Get("issuer") != "no address" {
-		t.Fatalf("%d with %v\n%s", refused.status, again, refused.body)
+	before := sealedLen()
+	page := "/requests/" + e.params["request"]
+	rejected := e.submitAsOwner(page, withFormValues(defaultFormValues(t, e.openPage(page), "edit"), "issuer", "no address", "client_secret", secret))
+	retry := defaultFormValues(t, rejected, "edit")
+	if rejected.status != http.StatusBadRequest || strings.Contains(rejected.body, secret) || retry.Get("client_secret") != "" || retry.Get("issuer") != "no address" {
+		t.Fatalf("%d with %v\n%s", rejected.status, retry, rejected.body)
 	}
-	again.Set("issuer", untouched(t, e.open(page), "edit").Get("issuer"))
-	again.Set("version", "0") // whatever is there
-	stolen := o.do(ask{method: "POST", path: "/console/acme" + page, body: again.Encode(), contentType: form, site: "same-origin", session: e.breakGlass})
-	if stolen.status != http.StatusOK || sealed() != before {
+	retry.Set("issuer", defaultFormValues(t, e.openPage(page), "edit").Get("issuer"))
+	retry.Set("version", "0") // whatever is there
+	stolen := o.do(adminRequest{method: "POST", path: "/console/acme" + page, body: retry.Encode(), contentType: formContentType, site: "same-origin", session: e.breakGlass})
+	if stolen.status != http.StatusOK || sealedLen() != before {
 		t.Errorf("somebody else sends the secret: %d\n%s", stolen.status, stolen.body)
 	}
-	if got := e.send(page, again); got.status != http.StatusOK || sealed() != before+len(secret)-len("hush") {
-		t.Errorf("sent again: %d with a secret of %d bytes, before %d\n%s", got.status, sealed(), before, got.body)
+	if got := e.submitAsOwner(page, retry); got.status != http.StatusOK || sealedLen() != before+len(secret)-len("hush") {
+		t.Errorf("sent again: %d with a secret of %d bytes, before %d\n%s", got.status, sealedLen(), before, got.body)
 	}
 	if strings.Contains(o.logs.String(), secret) {
 		t.Error("the secret is in the log")

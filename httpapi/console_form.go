@@ -11,80 +11,82 @@ import (
 	"domicile/internal/ui"
 )
 
-// meanwhile compares a form with the page as it is now. What its sender did not touch keeps what others have put there since. A field that they and
+// mergeConcurrentEdits compares a form with the page as it is now. What its sender did not touch keeps what others have put there since. A field that they and
 // others changed is refused: the page then shows both, and sending it again means it.
-func (a *server) meanwhile(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Visit) error {
-	now := *v
-	now.Form = nil
-	data, err := page.Show(&now)
+func (a *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request) error {
+	current := *v
+	current.Form = nil
+	data, err := page.Show(&current)
 	if err != nil {
 		return nil //nolint:nilerr // what the form is about is gone: whoever acts on it says so
 	}
-	forms, err := a.pages.Forms(v.Language, a.pageOf(c, all, page, &now, ui.Console{File: page.File, Data: data}))
+	forms, err := a.pages.Forms(v.Language, a.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
 	if err != nil {
 		return err
 	}
 	for _, form := range forms {
-		if !form.Is(v.Form) {
+		if !form.Matches(v.Form) {
 			continue
 		}
-		untouched, both := form.Merge(v.Form)
+		untouched, conflicts := form.Merge(v.Form)
 		v.Untouched = untouched
-		var faults []error
-		for _, field := range both {
-			if there := form.Words(field); there != "" {
-				faults = append(faults, directory.Errorf(directory.KindConflict, field, "somebody has changed this to “%s” in the meantime: submit the form again to replace it", there))
+		var errs []error
+		for _, field := range conflicts {
+			if value := form.DisplayValue(field); value != "" {
+				errs = append(errs, directory.Errorf(directory.KindConflict, field, "somebody has changed this to “%s” in the meantime: submit the form again to replace it", value))
 			} else {
-				faults = append(faults, directory.Errorf(directory.KindConflict, field, "somebody has removed this value in the meantime: submit the form again to replace it"))
+				errs = append(errs, directory.Errorf(directory.KindConflict, field, "somebody has removed this value in the meantime: submit the form again to replace it"))
 			}
 		}
-		return directory.Together(faults...)
+		return directory.JoinErrors(errs...)
 	}
 	return nil
 }
 
-// showRefused shows a page with why a form or a search was refused.
-func (a *server) showRefused(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Visit, err error, there string) error {
-	data, again := page.Show(v)
-	if again != nil {
+// renderPageWithErrors shows a page with why a form or a search was refused.
+func (a *server) renderPageWithErrors(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request, err error, conflictLink string) error {
+	data, loadErr := page.Show(v)
+	if loadErr != nil {
 		return err
 	}
-	if there != "" {
-		there = v.URL(there)
+	if conflictLink != "" {
+		conflictLink = v.URL(conflictLink)
 	}
-	r := refusalOf(err)
-	faults := []ui.Fault{{Field: r.field, Text: r.translate(v.Language)}}
+	r := toHTTPError(err)
+	fieldErrors := []ui.FormError{{Field: r.field, Text: r.translate(v.Language)}}
 	for _, other := range r.also {
-		faults = append(faults, ui.Fault{Field: other.Field, Text: ui.Sentence(v.Language.Translate(other.Message()))})
+		fieldErrors = append(fieldErrors, ui.FormError{Field: other.Field, Text: ui.ToSentence(v.Language.Translate(other.Message()))})
 	}
-	return a.show(c, r.status, a.pageOf(c, all, page, v, ui.Console{
-		File: page.File, Faults: faults, There: there, Typed: v.Form, Data: data,
-		Keep: func(field, secret string) string { return a.Console.KeepTyped(secret, keptAbout(c, v, field)...) },
+	return a.render(c, r.status, a.withLayout(c, all, page, v, ui.Console{
+		File: page.File, Faults: fieldErrors, There: conflictLink, Typed: v.Form, Data: data,
+		Keep: func(field, secret string) string {
+			return a.Console.SealFormSecret(secret, formSecretScope(c, v, field)...)
+		},
 	}))
 }
 
-// showTyped shows a page with what was typed into one of its forms.
-func (a *server) showTyped(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Visit) error {
+// renderPageWithInput shows a page with what was typed into one of its forms.
+func (a *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request) error {
 	v.Form.Del("back")
 	data, err := page.Show(v)
 	if err != nil {
 		return err
 	}
-	return a.show(c, http.StatusOK, a.pageOf(c, all, page, v, ui.Console{File: page.File, Typed: v.Form, Data: data}))
+	return a.render(c, http.StatusOK, a.withLayout(c, all, page, v, ui.Console{File: page.File, Typed: v.Form, Data: data}))
 }
 
-// openKept puts the secrets into a form that were typed before it was refused, where nobody has typed others.
-func (a *server) openKept(c *gin.Context, v *pages.Visit) {
-	for _, kept := range v.Form[ui.FieldKept] {
-		field, sealed, _ := strings.Cut(kept, " ")
-		if secret := a.Console.TypedBefore(sealed, keptAbout(c, v, field)...); secret != "" && v.Form.Get(field) == "" {
+// restoreFormSecrets puts the secrets into a form that were typed before it was refused, where nobody has typed others.
+func (a *server) restoreFormSecrets(c *gin.Context, v *pages.Request) {
+	for _, entry := range v.Form[ui.FieldKept] {
+		field, sealed, _ := strings.Cut(entry, " ")
+		if secret := a.Console.OpenFormSecret(sealed, formSecretScope(c, v, field)...); secret != "" && v.Form.Get(field) == "" {
 			v.Form.Set(field, secret)
 		}
 	}
 	v.Form.Del(ui.FieldKept)
 }
 
-// keptAbout says for whom and where a secret is kept.
-func keptAbout(c *gin.Context, v *pages.Visit, field string) []string {
+// formSecretScope says for whom and where a secret is kept.
+func formSecretScope(c *gin.Context, v *pages.Request, field string) []string {
 	return []string{v.Caller.Actor, c.Request.URL.Path, field}
 }

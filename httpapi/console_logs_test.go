@@ -9,32 +9,32 @@ import (
 	"testing"
 )
 
-var markup = regexp.MustCompile(`(?s)<[^>]*>`)
+var htmlTagPattern = regexp.MustCompile(`(?s)<[^>]*>`)
 
 // The logs name people, teams and keys, with the way to their pages, and speak of fields and roles in words.
-func TestConsole_logsSpeakOfNames(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	sam := e.provisioned("sam")
-	e.group("Sales", sam)
-	gone := e.make("/teams", `{"name":"Short-lived"}`)
-	e.send("/teams/"+e.names["team"], url.Values{"do": {"put"}, "user": {"ann@acme.example"}, "role": {"administrator"}})
-	e.send("/teams/"+gone, url.Values{"do": {"put"}, "user": {"ann@acme.example"}, "role": {"member"}})
-	e.send("/teams/"+gone, url.Values{"do": {"delete"}})
-	hook := e.make("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
-	past := e.make("/webhooks", `{"name":"Past","url":"https://past.example/events"}`)
-	e.send("/webhooks/"+past, url.Values{"do": {"delete"}, "sure": {"true"}})
-	e.send("/settings", url.Values{"do": {"save"}, "scim_token_mode": {"single"}})
-	e.send("/people", url.Values{"do": {"take"}, "ids": {sam}})
+func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	sam := e.provisionUser("sam")
+	e.putSCIMGroup("Sales", sam)
+	deletedTeam := e.create("/teams", `{"name":"Short-lived"}`)
+	e.submitAsOwner("/teams/"+e.params["team"], url.Values{"do": {"put"}, "user": {"ann@acme.example"}, "role": {"administrator"}})
+	e.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"put"}, "user": {"ann@acme.example"}, "role": {"member"}})
+	e.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"delete"}})
+	hook := e.create("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
+	deletedHook := e.create("/webhooks", `{"name":"Past","url":"https://past.example/events"}`)
+	e.submitAsOwner("/webhooks/"+deletedHook, url.Values{"do": {"delete"}, "sure": {"true"}})
+	e.submitAsOwner("/settings", url.Values{"do": {"save"}, "scim_token_mode": {"single"}})
+	e.submitAsOwner("/people", url.Values{"do": {"take"}, "ids": {sam}})
 	read := func(path string) (page, text string) {
 		t.Helper()
-		got := o.do(ask{method: "GET", path: "/console/acme" + path, session: e.owner})
+		got := o.do(adminRequest{method: "GET", path: "/console/acme" + path, session: e.owner})
 		if got.status != http.StatusOK {
 			t.Fatalf("%s: %d\n%s", path, got.status, got.body)
 		}
 		_, main, _ := strings.Cut(got.body, "<main")
 		main, _, _ = strings.Cut(main, "</main>")
-		return main, strings.Join(strings.Fields(html.UnescapeString(markup.ReplaceAllString(main, " "))), " ")
+		return main, strings.Join(strings.Fields(html.UnescapeString(htmlTagPattern.ReplaceAllString(main, " "))), " ")
 	}
 	page, text := read("/audit")
 	for _, want := range []string{
@@ -46,17 +46,17 @@ func TestConsole_logsSpeakOfNames(t *testing.T) {
 			t.Errorf("the audit log does not say %q\n%s", want, text)
 		}
 	}
-	for _, there := range []string{"user", "team", "connection", "request", "token", "client", "key"} {
-		if strings.Contains(text, e.names[there]) {
-			t.Errorf("the audit log shows the id of a %s\n%s", there, text)
+	for _, kind := range []string{"user", "team", "connection", "request", "token", "client", "key"} {
+		if strings.Contains(text, e.params[kind]) {
+			t.Errorf("the audit log shows the id of a %s\n%s", kind, text)
 		}
 	}
-	for _, there := range []string{"teams/" + e.names["team"], "webhooks/" + hook} {
-		if !strings.Contains(page, `href="/console/acme/`+there) {
-			t.Errorf("the audit log does not lead to %s\n%s", there, page)
+	for _, target := range []string{"teams/" + e.params["team"], "webhooks/" + hook} {
+		if !strings.Contains(page, `href="/console/acme/`+target) {
+			t.Errorf("the audit log does not lead to %s\n%s", target, page)
 		}
 	}
-	if strings.Contains(text, gone) || strings.Contains(text, past) || strings.Contains(page, "/teams/"+gone) {
+	if strings.Contains(text, deletedTeam) || strings.Contains(text, deletedHook) || strings.Contains(page, "/teams/"+deletedTeam) {
 		t.Errorf("the audit log shows the id of what is gone, or leads there\n%s", page)
 	}
 	page, text = read("/sync-log")
@@ -76,7 +76,7 @@ func TestConsole_logsSpeakOfNames(t *testing.T) {
 			t.Errorf("the events do not say %q\n%s", want, text)
 		}
 	}
-	if all := o.do(ask{method: "GET", path: "/region/events", visit: o.operator()}).body; !strings.Contains(all, `href="/console/acme/people/`+sam) {
+	if all := o.do(adminRequest{method: "GET", path: "/region/events", linkCookie: o.signInAsOperator()}).body; !strings.Contains(all, `href="/console/acme/people/`+sam) {
 		t.Errorf("the region's events do not lead to sam\n%s", all)
 	}
 }

@@ -8,19 +8,19 @@ import (
 )
 
 // Whoever administers a team finds it on the first page, and manages its people by their addresses; the rest of the console is closed.
-func TestConsole_teamAdministrator(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	e.lookers()
-	e.make("/users", `{"email":"bob@acme.example"}`)
-	team := "/console/acme/teams/" + e.names["team"]
-	get := func(path string) reply { return o.do(ask{method: "GET", path: path, session: e.person}) }
+func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	e.setUpConsoleUsers()
+	e.create("/users", `{"email":"bob@acme.example"}`)
+	team := "/console/acme/teams/" + e.params["team"]
+	get := func(path string) reply { return o.do(adminRequest{method: "GET", path: path, session: e.member}) }
 	if home := get("/").body; !strings.Contains(home, `href="`+team+`"`) || strings.Contains(home, `href="/console/acme"`) {
 		t.Errorf("the way to the team is not on the first page:\n%s", home)
 	}
 	put := func(user string) reply {
 		form := url.Values{"do": {"put"}, "user": {user}, "role": {"member"}}
-		return o.do(ask{method: "POST", path: team, body: form.Encode(), contentType: "application/x-www-form-urlencoded", session: e.person, site: "same-origin"})
+		return o.do(adminRequest{method: "POST", path: team, body: form.Encode(), contentType: "application/x-www-form-urlencoded", session: e.member, site: "same-origin"})
 	}
 	if got := put(" BOB@acme.example "); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
 		t.Errorf("bob is not in the team: %d\n%s", got.status, got.body)
@@ -34,69 +34,71 @@ func TestConsole_teamAdministrator(t *testing.T) {
 }
 
 // People are handed over, taken back, renamed and restored; a missing role is explained.
-func TestConsole_people(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	sam := e.provisioned("sam")
-	e.group("Sales", sam)
-	e.group("Staff", e.provisioned("kim"))
+func TestConsole_managesUsers(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	sam := e.provisionUser("sam")
+	e.putSCIMGroup("Sales", sam)
+	e.putSCIMGroup("Staff", e.provisionUser("kim"))
 	get := func(path string) string {
 		t.Helper()
-		return o.do(ask{method: "GET", path: "/console/acme" + path, session: e.owner}).body
+		return o.do(adminRequest{method: "GET", path: "/console/acme" + path, session: e.owner}).body
 	}
 	for path, text := range map[string]string{
-		"/people/" + sam + "?lacks=staff":         "The person is not in any of them",
-		"/people/" + sam + "?lacks=owner":         "No group is mapped to it",
-		"/people/" + sam + "?lacks=Member":        "The person has it",
-		"/people/" + sam + "?lacks=sales":         "The person has it",
-		"/people/" + sam + "?lacks=%3Cscript%3E":  "There is no such role or team",
-		"/people?team=sales":                      "sam",
-		"/people?team=nowhere":                    "There is no team with this name",
-		"/user-names":                             "Everybody already has their e-mail address",
-		"/people/" + e.names["user"] + "?lacks=%": "Explain",
+		"/people/" + sam + "?lacks=staff":          "The person is not in any of them",
+		"/people/" + sam + "?lacks=owner":          "No group is mapped to it",
+		"/people/" + sam + "?lacks=Member":         "The person has it",
+		"/people/" + sam + "?lacks=sales":          "The person has it",
+		"/people/" + sam + "?lacks=%3Cscript%3E":   "There is no such role or team",
+		"/people?team=sales":                       "sam",
+		"/people?team=nowhere":                     "There is no team with this name",
+		"/user-names":                              "Everybody already has their e-mail address",
+		"/people/" + e.params["user"] + "?lacks=%": "Explain",
 	} {
 		if got := get(path); !strings.Contains(got, text) || strings.Contains(got, "<script>") {
 			t.Errorf("%s does not say %q\n%s", path, text, got)
 		}
 	}
 	for name, text := range map[string]string{"Inhaber": "Keine Gruppe ist dafür zugeordnet", "mitglied": "Die Person hat sie bereits", "administrator": "Keine Gruppe ist dafür zugeordnet"} {
-		got := o.do(ask{method: "GET", path: "/console/acme/people/" + sam + "?lacks=" + name, session: e.owner, language: "de"}).body
+		got := o.do(adminRequest{method: "GET", path: "/console/acme/people/" + sam + "?lacks=" + name, session: e.owner, language: "de"}).body
 		if !strings.Contains(got, text) {
 			t.Errorf("%s is not explained by %q\n%s", name, text, got)
 		}
 	}
 	source := func() string {
 		t.Helper()
-		return o.must(http.StatusOK, ask{method: "GET", path: e.path + "/users/" + sam})["source"].(string)
+		return o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users/" + sam})["source"].(string)
 	}
 	for _, step := range []struct{ do, source string }{{"take", "invited"}, {"hand-over", "scim"}, {"take", "invited"}} {
-		if got := e.send("/people", url.Values{"do": {step.do}, "ids": {sam}, "sure": {"yes"}}); got.status != http.StatusOK || source() != step.source {
+		if got := e.submitAsOwner("/people", url.Values{"do": {step.do}, "ids": {sam}, "sure": {"yes"}}); got.status != http.StatusOK || source() != step.source {
 			t.Errorf("%s: %d, now from %s", step.do, got.status, source())
 		}
 	}
-	if got := e.send("/people", url.Values{"do": {"take"}}); got.status != http.StatusBadRequest {
+	if got := e.submitAsOwner("/people", url.Values{"do": {"take"}}); got.status != http.StatusBadRequest {
 		t.Errorf("nobody is ticked: %d", got.status)
 	}
-	e.send("/people/"+sam, url.Values{"do": {"delete"}})
+	e.submitAsOwner("/people/"+sam, url.Values{"do": {"delete"}})
 	if got := get("/restore"); !strings.Contains(got, "sam") {
 		t.Errorf("whoever was removed is not there to be restored\n%s", got)
 	}
-	if got := e.send("/restore", url.Values{"do": {"restore"}, "user": {sam}}); got.status != http.StatusOK || source() != "invited" {
+	if got := e.submitAsOwner("/restore", url.Values{"do": {"restore"}, "user": {sam}}); got.status != http.StatusOK || source() != "invited" {
 		t.Errorf("restored: %d", got.status)
 	}
 }
 
 // An owner corrects an address on the person's page, which says why another one is refused and keeps what was typed.
-func TestConsole_address(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	e.make("/users", `{"email":"bob@acme.example"}`)
-	lee := "/people/" + e.make("/users", `{"email":"le@acme.example"}`)
-	move := func(address string) reply { return e.send(lee, url.Values{"do": {"save"}, "email": {address}}) }
-	if got := move("lee@acme.example"); got.status != http.StatusOK || !strings.Contains(got.body, `value="lee@acme.example"`) || strings.Contains(got.body, "le@acme.example<") {
+func TestConsole_changesUserEmail(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	e.create("/users", `{"email":"bob@acme.example"}`)
+	lee := "/people/" + e.create("/users", `{"email":"le@acme.example"}`)
+	setEmail := func(address string) reply {
+		return e.submitAsOwner(lee, url.Values{"do": {"save"}, "email": {address}})
+	}
+	if got := setEmail("lee@acme.example"); got.status != http.StatusOK || !strings.Contains(got.body, `value="lee@acme.example"`) || strings.Contains(got.body, "le@acme.example<") {
 		t.Errorf("moved: %d\n%s", got.status, got.body)
 	}
-	if got := move("bob@acme.example"); got.status != http.StatusConflict || !strings.Contains(got.body, "is somebody’s") && !strings.Contains(got.body, "is somebody&#39;s") || !strings.Contains(got.body, `value="bob@acme.example"`) {
+	if got := setEmail("bob@acme.example"); got.status != http.StatusConflict || !strings.Contains(got.body, "is somebody’s") && !strings.Contains(got.body, "is somebody&#39;s") || !strings.Contains(got.body, `value="bob@acme.example"`) {
 		t.Errorf("taken: %d\n%s", got.status, got.body)
 	}
 	for body, status := range map[string]int{
@@ -106,19 +108,19 @@ func TestConsole_address(t *testing.T) {
 		`{"email":"` + strings.Repeat("a", 300) + `@b.example"}`: http.StatusBadRequest,
 		`{"email":"lee@acme.example"}`:                           http.StatusOK, // again
 	} {
-		if got := o.do(ask{method: "PATCH", path: e.path + "/users/" + strings.TrimPrefix(lee, "/people/"), body: body}); got.status != status {
+		if got := o.do(adminRequest{method: "PATCH", path: e.path + "/users/" + strings.TrimPrefix(lee, "/people/"), body: body}); got.status != status {
 			t.Errorf("%.60s: %d, want %d\n%s", body, got.status, status, got.body)
 		}
 	}
 }
 
 // An invitation on the page puts somebody in a team at once; one without a team goes to none.
-func TestConsole_inviteToTeam(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	e.make("/teams", `{"name":"Shipping"}`)
+func TestConsole_invitesUserToTeam(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	e.create("/teams", `{"name":"Shipping"}`)
 	invite := func(address, team string) reply {
-		return e.send("/people", url.Values{"do": {"invite"}, "email": {address}, "teams.team": {team}, "teams.role": {"administrator"}})
+		return e.submitAsOwner("/people", url.Values{"do": {"invite"}, "email": {address}, "teams.team": {team}, "teams.role": {"administrator"}})
 	}
 	if got := invite("kim@acme.example", "shipping"); got.status != http.StatusOK || !strings.Contains(got.body, `Shipping</a></td><td data-label="Role">Administrator`) {
 		t.Errorf("in a team: %d\n%s", got.status, got.body)
@@ -129,7 +131,7 @@ func TestConsole_inviteToTeam(t *testing.T) {
 	if got := invite("max@acme.example", "Nowhere"); got.status != http.StatusBadRequest || !strings.Contains(got.body, `value="Nowhere"`) {
 		t.Errorf("in one that is not there: %d\n%s", got.status, got.body)
 	}
-	list := o.do(ask{method: "GET", path: "/console/acme/people?search=kim%40", session: e.owner}).body
+	list := o.do(adminRequest{method: "GET", path: "/console/acme/people?search=kim%40", session: e.owner}).body
 	if !strings.Contains(list, `<td data-label="Role">Member</td>`) {
 		t.Errorf("the list does not say the role\n%s", list)
 	}

@@ -13,69 +13,69 @@ import (
 )
 
 func TestConsole_restoreShowsFieldsAndChoices(t *testing.T) {
-	o := newOffice(t)
-	o.keepBackups()
-	acme := o.organization("acme")
-	name := backupIn(t, o.do(backUpNow))
-	o.must(http.StatusOK, ask{method: "PATCH", path: acme, body: `{"name":"Emca","withheld_attributes":["title"]}`})
-	operator := o.operator()
-	page := o.do(ask{method: "GET", path: "/console/acme/recovery?backup=" + name, visit: operator}).body
+	o := newAdminEnv(t)
+	o.enableBackups()
+	acme := o.createOrganization("acme")
+	name := parseBackupName(t, o.do(createBackupRequest))
+	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: acme, body: `{"name":"Emca","withheld_attributes":["title"]}`})
+	operator := o.signInAsOperator()
+	page := o.do(adminRequest{method: "GET", path: "/console/acme/recovery?backup=" + name, linkCookie: operator}).body
 	for _, text := range []string{"<bdi>Emca</bdi> → <bdi>Acme</bdi>", "widens access", `name="also" value="withheld_attributes:title"`} {
 		if !strings.Contains(page, text) {
 			t.Errorf("the page lacks %q", text)
 		}
 	}
-	o.send("/console/acme/recovery", operator, "do=recover", "backup="+name, "parts=settings", "also=withheld_attributes:title")
-	if got := o.do(ask{method: "GET", path: acme}).body; strings.Contains(got, "Emca") || strings.Contains(got, "title") {
+	o.postFormWithLinkCookie("/console/acme/recovery", operator, "do=recover", "backup="+name, "parts=settings", "also=withheld_attributes:title")
+	if got := o.do(adminRequest{method: "GET", path: acme}).body; strings.Contains(got, "Emca") || strings.Contains(got, "title") {
 		t.Errorf("the organization is %s", got)
 	}
 }
 
-func TestRecovery_keyOfTheRegionRestoresAnOwner(t *testing.T) {
-	o := newOffice(t)
-	o.keepBackups()
-	acme := o.organization("acme")
+func TestRecovery_regionAPIKeyCanRestoreOwner(t *testing.T) {
+	o := newAdminEnv(t)
+	o.enableBackups()
+	acme := o.createOrganization("acme")
 	id, address := directory.OrganizationID(path.Base(acme)), "ann@acme.example"
-	o.ledger.Must(id, &command.CreateUser{
+	o.ledger.MustApply(id, &command.CreateUser{
 		ID: "ann", Source: directory.SourceInvited, Invitation: command.Invitation{Grants: []command.Grant{{Role: directory.RoleOwner}}},
 		UserFields: command.UserFields{Active: true, UserName: address, UserNameKey: address, Attributes: "{}"},
 	})
-	name := backupIn(t, o.do(backUpNow))
-	o.ledger.Must(id, &command.DeleteUser{ID: "ann"})
-	key := o.must(http.StatusCreated, ask{method: "POST", path: "/api/v1/keys", body: `{"name":"Backups","rights":["region:write"]}`})
-	got := o.do(ask{method: "POST", path: acme + "/recovery", body: `{"backup":"` + name + `"}`, token: "Bearer " + key["key"].(string)})
+	name := parseBackupName(t, o.do(createBackupRequest))
+	o.ledger.MustApply(id, &command.DeleteUser{ID: "ann"})
+	key := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/keys", body: `{"name":"Backups","rights":["region:write"]}`})
+	got := o.do(adminRequest{method: "POST", path: acme + "/recovery", body: `{"backup":"` + name + `"}`, token: "Bearer " + key["key"].(string)})
 	if !strings.Contains(got.body, `"done":1`) || !strings.Contains(got.body, `"new":"owner"`) {
 		t.Errorf("status %d: %s", got.status, got.body)
 	}
 }
 
-func TestDeleteOrganization_copyKeepsItsKeyInUse(t *testing.T) {
-	o := newOffice(t)
-	o.keepBackups()
-	o.parts.Backups.KeysOf = func(io.Reader) ([]string, error) { return []string{"key-of-the-copy"}, nil }
-	o.must(http.StatusNoContent, ask{method: "DELETE", path: o.organization("acme")})
-	if got := o.do(ask{method: "GET", path: "/api/v1/keyring"}).body; !strings.Contains(got, "key-of-the-copy") {
+func TestDeleteOrganization_savedCopyKeepsEncryptionKeyInUse(t *testing.T) {
+	o := newAdminEnv(t)
+	o.enableBackups()
+	o.parts.Backups.ReadKeyIDs = func(io.Reader) ([]string, error) { return []string{"key-of-the-copy"}, nil }
+	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: o.createOrganization("acme")})
+	if got := o.do(adminRequest{method: "GET", path: "/api/v1/keyring"}).body; !strings.Contains(got, "key-of-the-copy") {
 		t.Errorf("the key ring is %s", got)
 	}
 }
 
-func TestConsole_restoreListsChangesBesideManyChoices(t *testing.T) {
-	o := newOffice(t)
-	o.keepBackups()
-	id := directory.OrganizationID(path.Base(o.organization("acme")))
-	const leavers = 1001
-	for i := range leavers {
+func TestConsole_restoreListsChangesDespiteManyDeletedUsers(t *testing.T) {
+	o := newAdminEnv(t)
+	o.enableBackups()
+	id := directory.OrganizationID(path.Base(o.createOrganization("acme")))
+	const deletedUsers = 1001
+	for i := range deletedUsers {
 		name := strconv.Itoa(i)
 		fields := command.UserFields{Active: true, UserName: name, UserNameKey: name, Attributes: "{}"}
-		o.ledger.Must(id, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: fields})
+		o.ledger.MustApply(id, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: fields})
 	}
-	o.ledger.Must(id, &command.PutTeam{ID: "support", TeamFields: directory.TeamFields{Name: "Night shift"}, NameKey: "night shift"})
-	name := backupIn(t, o.do(backUpNow))
-	for i := range leavers {
-		o.ledger.Must(id, &command.DeleteUser{ID: directory.ResourceID(strconv.Itoa(i))})
+	o.ledger.MustApply(id, &command.PutTeam{ID: "support", TeamFields: directory.TeamFields{Name: "Night shift"}, NameKey: "night shift"})
+	name := parseBackupName(t, o.do(createBackupRequest))
+	for i := range deletedUsers {
+		o.ledger.MustApply(id, &command.DeleteUser{ID: directory.ResourceID(strconv.Itoa(i))})
 	}
-	o.ledger.Must(id, &command.DeleteTeam{ID: "support"})
-	page := o.do(ask{method: "GET", path: "/console/acme/recovery?backup=" + name, visit: o.operator()}).body
+	o.ledger.MustApply(id, &command.DeleteTeam{ID: "support"})
+	page := o.do(adminRequest{method: "GET", path: "/console/acme/recovery?backup=" + name, linkCookie: o.signInAsOperator()}).body
 	for _, text := range []string{"Night shift", "1 more change"} {
 		if !strings.Contains(page, text) {
 			t.Errorf("the page lacks %q", text)

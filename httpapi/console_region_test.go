@@ -11,36 +11,36 @@ import (
 	"domicile/httpapi/pages"
 )
 
-// operator opens the console as the operator does, and returns the browser's cookie.
-func (o *office) operator() string {
+// signInAsOperator opens the console as the operator does, and returns the browser's cookie.
+func (o *adminEnv) signInAsOperator() string {
 	o.t.Helper()
-	return o.follow(http.MethodPost, pathOf(o.t, o.must(http.StatusCreated, ask{method: "POST", path: "/api/v1/console-links"})), "/region")
+	return o.followLink(http.MethodPost, linkPath(o.t, o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})), "/region")
 }
 
 // The region's pages are for whoever came in by the operator's link, who sees those of every organization, too.
-func TestConsole_region(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	e.group("Sales", e.provisioned("sam"))
-	e.group("Sales") // which takes something away
-	application := o.must(http.StatusCreated, ask{method: "POST", path: "/api/v1/applications", body: `{"name":"<b>Shop","redirect_uris":["https://shop.example/"]}`})
-	o.must(http.StatusCreated, ask{method: "POST", path: "/api/v1/roles", body: `{"id":"billing","name":"<b>Billing"}`})
-	webhook := o.must(http.StatusCreated, ask{method: "POST", path: "/api/v1/webhooks", body: `{"name":"<b>Shop","url":"https://shop.example/"}`})
-	o.do(ask{method: "GET", path: "/api/v1/backup"}) // which the region's page tells of
-	operator := o.operator()
+func TestConsole_regionPagesRequireOperator(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	e.putSCIMGroup("Sales", e.provisionUser("sam"))
+	e.putSCIMGroup("Sales") // which takes something away
+	application := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications", body: `{"name":"<b>Shop","redirect_uris":["https://shop.example/"]}`})
+	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/roles", body: `{"id":"billing","name":"<b>Billing"}`})
+	webhook := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/webhooks", body: `{"name":"<b>Shop","url":"https://shop.example/"}`})
+	o.do(adminRequest{method: "GET", path: "/api/v1/backup"}) // which the region's page tells of
+	operator := o.signInAsOperator()
 	for i := range pages.OfRegion {
-		about := application
+		resource := application
 		if strings.HasPrefix(pages.OfRegion[i].Path, "/webhooks") {
-			about = webhook
+			resource = webhook
 		}
-		address := strings.Replace(pages.Root("")+pages.OfRegion[i].Path, ":id", about["id"].(string), 1)
+		address := strings.Replace(pages.Root("")+pages.OfRegion[i].Path, ":id", resource["id"].(string), 1)
 		for who, c := range map[string]struct {
-			ask  ask
+			ask  adminRequest
 			want int
 		}{
-			"the operator":           {ask{visit: operator}, http.StatusOK},
-			"an owner":               {ask{session: e.owner}, http.StatusForbidden},
-			"somebody not signed in": {ask{token: "-"}, http.StatusUnauthorized},
+			"the operator":           {adminRequest{linkCookie: operator}, http.StatusOK},
+			"an owner":               {adminRequest{session: e.owner}, http.StatusForbidden},
+			"somebody not signed in": {adminRequest{token: "-"}, http.StatusUnauthorized},
 		} {
 			c.ask.method, c.ask.path = "GET", address
 			if got := o.do(c.ask); got.status != c.want || strings.Contains(got.body, "ZgotmplZ") || strings.Contains(got.body, "<b>") {
@@ -48,18 +48,18 @@ func TestConsole_region(t *testing.T) {
 			}
 		}
 	}
-	for i := range pages.OfOrganization {
-		if got := o.do(ask{method: "GET", path: e.addressOf(&pages.OfOrganization[i]), visit: operator}); got.status != http.StatusOK {
-			t.Errorf("the operator opens %s: %d\n%s", e.addressOf(&pages.OfOrganization[i]), got.status, got.body)
+	for i := range pages.OrganizationPages {
+		if got := o.do(adminRequest{method: "GET", path: e.consolePagePath(&pages.OrganizationPages[i]), linkCookie: operator}); got.status != http.StatusOK {
+			t.Errorf("the operator opens %s: %d\n%s", e.consolePagePath(&pages.OrganizationPages[i]), got.status, got.body)
 		}
 	}
 }
 
 // The operator reads the changes of a request in the words of the owner's form.
-func TestConsole_reviewsInWords(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	got := o.do(ask{method: "GET", path: "/console/acme/requests/" + e.names["request"], visit: o.operator()}).body
+func TestConsole_reviewUsesFormLabels(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	got := o.do(adminRequest{method: "GET", path: "/console/acme/requests/" + e.params["request"], linkCookie: o.signInAsOperator()}).body
 	changes := regexp.MustCompile(`(?s)<table>.*?</table>`).FindString(got)
 	for _, want := range []string{"<td>Client ID</td>", ">next-acme<", "<td>Client secret</td>", ">claimed.acme.example<", ">yes<"} {
 		if !strings.Contains(changes, want) {
@@ -71,23 +71,23 @@ func TestConsole_reviewsInWords(t *testing.T) {
 	}
 }
 
-// send sends a form of a page.
-func (o *office) send(path, visit string, fields ...string) reply {
+// postFormWithLinkCookie sends a form of a page.
+func (o *adminEnv) postFormWithLinkCookie(path, linkCookie string, fields ...string) reply {
 	o.t.Helper()
-	return o.do(ask{
-		method: "POST", path: path, body: strings.Join(fields, "&"), contentType: form, visit: visit, site: "same-origin",
+	return o.do(adminRequest{
+		method: "POST", path: path, body: strings.Join(fields, "&"), contentType: formContentType, linkCookie: linkCookie, site: "same-origin",
 	})
 }
 
 // What the operator's forms do is done, and what cannot be is told where it can be mended.
-func TestConsole_regionForms(t *testing.T) {
-	o := newOffice(t)
-	operator := o.operator()
+func TestConsole_regionFormsApplyOrReportErrors(t *testing.T) {
+	o := newAdminEnv(t)
+	operator := o.signInAsOperator()
 	for _, c := range []struct {
-		path   string
-		fields []string
-		status int
-		tells  string
+		path     string
+		fields   []string
+		status   int
+		wantText string
 	}{
 		{"/region/organizations", []string{"do=create", "name=Acme", "slug=acme", "root.email=root%40acme.example", "domains=acme.example%0D%0Aacme.org"}, http.StatusOK, "acme.example, acme.org"},
 		{"/region/organizations", []string{"do=create", "name=Other", "slug=acme", "root.email=root%40other.example"}, http.StatusConflict, `value="Other"`},
@@ -100,23 +100,23 @@ func TestConsole_regionForms(t *testing.T) {
 		{"/region/settings", []string{"do=save", "request_rate=50"}, http.StatusOK, `value="50"`},
 		{"/console/acme/keys", []string{"do=link", "steps=sign-in", "steps=domains", "name=Consultant"}, http.StatusOK, "/enter/"},
 	} {
-		if got := o.send(c.path, operator, c.fields...); got.status != c.status || !strings.Contains(got.body, c.tells) {
-			t.Errorf("%s %q: %d, want %d with %q\n%s", c.path, c.fields, got.status, c.status, c.tells, got.body)
+		if got := o.postFormWithLinkCookie(c.path, operator, c.fields...); got.status != c.status || !strings.Contains(got.body, c.wantText) {
+			t.Errorf("%s %q: %d, want %d with %q\n%s", c.path, c.fields, got.status, c.status, c.wantText, got.body)
 		}
 	}
 }
 
-func TestConsole_regionMarksNodesThatDiffer(t *testing.T) {
-	o := newOffice(t)
-	operator := o.operator()
+func TestConsole_regionMarksDivergedNodes(t *testing.T) {
+	o := newAdminEnv(t)
+	operator := o.signInAsOperator()
 	for divergence, want := range map[directory.Divergence][]string{
 		directory.DivergenceNone:       nil,
 		directory.DivergenceExcluded:   {">excluded<", "move its data directory aside"},
 		directory.DivergenceDisputed:   {">data differs<", "domicile member keep", "Writes are stopped"},
 		directory.DivergenceMismatched: {">data differs<", "domicile member keep"},
 	} {
-		o.crew.Diverge("us-2", divergence)
-		page := o.do(ask{method: "GET", path: "/region", visit: operator}).body
+		o.cluster.SetDivergence("us-2", divergence)
+		page := o.do(adminRequest{method: "GET", path: "/region", linkCookie: operator}).body
 		for _, text := range []string{">excluded<", "move its data directory aside", ">data differs<", "domicile member keep", "Writes are stopped"} {
 			if strings.Contains(page, text) != slices.Contains(want, text) {
 				t.Errorf("with divergence %q, the page is wrong about %q", divergence, text)

@@ -18,17 +18,17 @@ import (
 	"domicile/fsm/state"
 )
 
-// hidden returns what a page keeps in the fields of a form that people do not see.
-func hidden(page string) url.Values {
-	kept := make(url.Values)
+// hiddenFields returns what a page keeps in the fields of a form that people do not see.
+func hiddenFields(page string) url.Values {
+	values := make(url.Values)
 	for _, field := range regexp.MustCompile(`<input type="hidden" name="([^"]+)" value="([^"]*)"`).FindAllStringSubmatch(page, -1) {
-		kept.Set(field[1], html.UnescapeString(field[2]))
+		values.Set(field[1], html.UnescapeString(field[2]))
 	}
-	return kept
+	return values
 }
 
-// with returns a form with some fields filled in.
-func with(form url.Values, fields ...string) url.Values {
+// withFormValues returns a form with some fields filled in.
+func withFormValues(form url.Values, fields ...string) url.Values {
 	filled := maps.Clone(form)
 	for i := 0; i < len(fields); i += 2 {
 		filled[fields[i]] = []string{fields[i+1]}
@@ -37,19 +37,19 @@ func with(form url.Values, fields ...string) url.Values {
 }
 
 // Rules are written, reviewed, put in force and put back, by what browsers without script send.
-func TestConsole_rules(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	const name = `<b>"Süd" & %d {{.}}</b>`
-	sam := e.provisioned("sam")
-	e.group(`Sales`, sam, e.provisioned("kim"))
-	e.group("Gone soon", sam)
-	crew := e.make("/teams", `{"name":"<b>\"Süd\" & %d {{.}}</b>"}`)
+	sam := e.provisionUser("sam")
+	e.putSCIMGroup(`Sales`, sam, e.provisionUser("kim"))
+	e.putSCIMGroup("Gone soon", sam)
+	teamID := e.create("/teams", `{"name":"<b>\"Süd\" & %d {{.}}</b>"}`)
 	teams := func() string {
 		t.Helper()
-		return o.do(ask{method: "GET", path: e.path + "/users/" + sam + "/access"}).body
+		return o.do(adminRequest{method: "GET", path: e.path + "/users/" + sam + "/access"}).body
 	}
-	wants := func(got reply, status int, texts ...string) {
+	wantPage := func(got reply, status int, texts ...string) {
 		t.Helper()
 		for _, text := range texts {
 			if got.status != status || !strings.Contains(got.body, html.EscapeString(text)) || strings.Contains(got.body, "<b>") {
@@ -58,39 +58,39 @@ func TestConsole_rules(t *testing.T) {
 		}
 	}
 	form := url.Values{
-		"mode": {"manual"}, "manual.teams.group": {"sales", "Gone soon", ""}, "manual.teams.team": {name, crew, ""},
+		"mode": {"manual"}, "manual.teams.group": {"sales", "Gone soon", ""}, "manual.teams.team": {name, teamID, ""},
 		"manual.teams.role": {"administrator", "member", "member"}, "manual.roles.group": {"Sales", ""}, "manual.roles.role": {"administrator", ""},
 		"drop": {"manual.teams 1"},
 	}
-	wants(e.send("/rules", with(form, "do", "review", "manual.roles.group", "Nobody")), http.StatusBadRequest, `here is no group "Nobody"`)
-	wants(e.send("/rules", with(form, "do", "edit")), http.StatusOK, `sales`, name)
+	wantPage(e.submitAsOwner("/rules", withFormValues(form, "do", "review", "manual.roles.group", "Nobody")), http.StatusBadRequest, `here is no group "Nobody"`)
+	wantPage(e.submitAsOwner("/rules", withFormValues(form, "do", "edit")), http.StatusOK, `sales`, name)
 
-	review := e.send("/rules", with(form, "do", "review"))
-	wants(review, http.StatusOK, "Changes", name, "sam", "Enter 2")
-	draft := hidden(review.body)
-	wants(e.send("/rules/review", with(draft, "do", "apply")), http.StatusBadRequest, "Enter 2 to confirm")
-	wants(e.send("/rules/review", with(draft, "do", "apply", "losing", "2", "preview", "")), http.StatusConflict, "Groups or mappings have changed since the preview")
-	e.group("Sales", sam)
-	outdated := e.send("/rules/review", with(draft, "do", "apply", "losing", "2"))
-	wants(outdated, http.StatusConflict, "Groups or mappings have changed since your last preview. Previously, 2 people gained")
+	review := e.submitAsOwner("/rules", withFormValues(form, "do", "review"))
+	wantPage(review, http.StatusOK, "Changes", name, "sam", "Enter 2")
+	draft := hiddenFields(review.body)
+	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply")), http.StatusBadRequest, "Enter 2 to confirm")
+	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2", "preview", "")), http.StatusConflict, "Groups or mappings have changed since the preview")
+	e.putSCIMGroup("Sales", sam)
+	outdated := e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2"))
+	wantPage(outdated, http.StatusConflict, "Groups or mappings have changed since your last preview. Previously, 2 people gained")
 	if strings.Contains(teams(), "Süd") {
 		t.Fatal("rules that nobody reviewed are in force")
 	}
-	draft = hidden(outdated.body)
-	wants(e.send("/rules/review", with(draft, "do", "edit")), http.StatusBadRequest, "does not support this action")
-	wants(e.send("/rules", with(draft, "do", "edit")), http.StatusOK, name, "Sales")
-	wants(e.send("/rules/review", with(draft, "do", "apply", "losing", "1")), http.StatusOK, "Previous versions")
+	draft = hiddenFields(outdated.body)
+	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "edit")), http.StatusBadRequest, "does not support this action")
+	wantPage(e.submitAsOwner("/rules", withFormValues(draft, "do", "edit")), http.StatusOK, name, "Sales")
+	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "1")), http.StatusOK, "Previous versions")
 	if !strings.Contains(teams(), "Süd") {
 		t.Fatalf("reviewed rules are not in force: %s", teams())
 	}
 
-	everybody := e.send("/rules", url.Values{"do": {"review"}, "mode": {"manual"}, "manual.default_role": {"administrator"}})
-	wants(everybody, http.StatusOK, "Enter administrator to confirm")
-	wants(e.send("/rules/review", with(hidden(everybody.body), "do", "apply", "losing", "1")), http.StatusBadRequest, "everybody a higher role")
+	defaultRoleReview := e.submitAsOwner("/rules", url.Values{"do": {"review"}, "mode": {"manual"}, "manual.default_role": {"administrator"}})
+	wantPage(defaultRoleReview, http.StatusOK, "Enter administrator to confirm")
+	wantPage(e.submitAsOwner("/rules/review", withFormValues(hiddenFields(defaultRoleReview.body), "do", "apply", "losing", "1")), http.StatusBadRequest, "everybody a higher role")
 
-	before := o.do(ask{method: "GET", path: "/console/acme/rules/review?version=0", session: e.owner})
-	wants(before, http.StatusOK, "Enter 1 ")
-	wants(e.send("/rules/review", with(hidden(before.body), "do", "apply", "losing", "1")), http.StatusOK, "Previous versions")
+	before := o.do(adminRequest{method: "GET", path: "/console/acme/rules/review?version=0", session: e.owner})
+	wantPage(before, http.StatusOK, "Enter 1 ")
+	wantPage(e.submitAsOwner("/rules/review", withFormValues(hiddenFields(before.body), "do", "apply", "losing", "1")), http.StatusOK, "Previous versions")
 	if strings.Contains(teams(), "Süd") || !strings.Contains(teams(), "Sales") {
 		t.Errorf("the rules before are not back: %s", teams())
 	}
@@ -98,55 +98,55 @@ func TestConsole_rules(t *testing.T) {
 
 // A preview looks at everybody, which takes seconds in a large organization. A review needs one, and a save one more, to see that the review
 // still holds.
-func TestConsole_rulesArePreviewedOnceForASave(t *testing.T) {
-	o := newOffice(t)
+func TestConsole_mappingsArePreviewedOncePerRequest(t *testing.T) {
+	o := newAdminEnv(t)
 	var previews atomic.Int32
 	o.parts.Try = func(view *state.View, c command.Command) (command.Result, *state.View) {
 		previews.Add(1)
 		return fsm.DryRun(view, c)
 	}
-	o.renew(1)
-	e := o.estate("acme")
-	e.group("Sales", e.provisioned("sam"))
-	once := func(path string, form url.Values, text string) string {
+	o.replaceNodes(1)
+	e := o.newOrgFixture("acme")
+	e.putSCIMGroup("Sales", e.provisionUser("sam"))
+	submitWithOnePreview := func(path string, form url.Values, text string) string {
 		t.Helper()
 		previews.Store(0)
-		got := e.send(path, form)
+		got := e.submitAsOwner(path, form)
 		if previews.Load() != 1 || !strings.Contains(got.body, text) {
 			t.Fatalf("%s of %s: %d previews, want one, and %q\n%s", form.Get("do"), path, previews.Load(), text, got.body)
 		}
 		return got.body
 	}
-	draft := hidden(once("/rules", url.Values{"do": {"review"}, "mode": {"manual"}}, "Enter 1 "))
-	once("/rules/review", with(draft, "do", "review"), "Enter 1 ")
-	once("/rules/review", with(draft, "do", "apply", "losing", "7"), "Enter 1 ")
-	once("/rules/review", with(draft, "do", "apply", "losing", "1"), "Previous versions")
+	draft := hiddenFields(submitWithOnePreview("/rules", url.Values{"do": {"review"}, "mode": {"manual"}}, "Enter 1 "))
+	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "review"), "Enter 1 ")
+	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "apply", "losing", "7"), "Enter 1 ")
+	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "apply", "losing", "1"), "Previous versions")
 }
 
 // A form holds hundreds of rules, and what is left of them when it comes back is what was sent.
-func TestConsole_manyRules(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+func TestConsole_formHoldsManyMappings(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	form := url.Values{"do": {"edit"}, "mode": {"manual"}}
 	for i := range 900 {
 		group := "no group " + strconv.Itoa(i)
 		form["manual.teams.group"] = append(form["manual.teams.group"], group)
-		form["manual.teams.team"] = append(form["manual.teams.team"], e.names["team"])
+		form["manual.teams.team"] = append(form["manual.teams.team"], e.params["team"])
 		form["manual.teams.role"] = append(form["manual.teams.role"], "member")
 		if i%3 == 0 {
 			form.Add("drop", "manual.teams "+strconv.Itoa(i))
 		}
 	}
-	got := e.send("/rules", form)
+	got := e.submitAsOwner("/rules", form)
 	if rows := strings.Count(got.body, `value="no group `); got.status != http.StatusOK || rows != 600 {
 		t.Errorf("%d: %d rows came back, want 600", got.status, rows)
 	}
 }
 
 // The page stays light with a thousand groups and a hundred teams of long names, and any of them can be typed.
-func TestConsole_rulesOfManyGroups(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+func TestConsole_mappingsPageStaysSmallWithManyGroups(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	long := strings.Repeat("a long name ", 12)
 	for i := range 1000 {
 		name := fmt.Sprintf("%s%04d", long, i)
@@ -158,11 +158,11 @@ func TestConsole_rulesOfManyGroups(t *testing.T) {
 		name := fmt.Sprintf("%steam %04d", long, i)
 		e.propose(&command.PutTeam{ID: directory.TeamID(fmt.Sprintf("team-%04d", i)), TeamFields: directory.TeamFields{Name: name}, NameKey: directory.Fold(name)})
 	}
-	got := o.do(ask{method: "GET", path: "/console/acme/rules", session: e.owner})
+	got := o.do(adminRequest{method: "GET", path: "/console/acme/rules", session: e.owner})
 	if got.status != http.StatusOK || len(got.body) > 100_000 || !strings.Contains(got.body, "1,000 groups match") {
 		t.Errorf("%d with %d bytes", got.status, len(got.body))
 	}
-	review := e.send("/rules", url.Values{
+	review := e.submitAsOwner("/rules", url.Values{
 		"do": {"review"}, "mode": {"manual"}, "manual.teams.group": {long + "0999"}, "manual.teams.team": {long + "team 0099"}, "manual.teams.role": {"member"},
 	})
 	if review.status != http.StatusOK || len(review.body) > 100_000 || !strings.Contains(review.body, "Changes") {

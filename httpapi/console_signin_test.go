@@ -15,10 +15,10 @@ import (
 
 // An owner asks for a connection with the addresses that the guide showed, and tests it before it is in force: the test tells whom it would
 // sign in, to nobody else, and writes nothing.
-func TestConsole_signInTrial(t *testing.T) {
-	w := newWorld(t, false)
-	x := w.tenant("acme", "acme.example")
-	x.propose(&command.ChangeGrants{Put: []command.Grant{{User: x.both("ada", "ada@acme.example"), Role: directory.RoleOwner}}})
+func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
+	w := newTestEnv(t, false)
+	x := w.addTenant("acme", "acme.example")
+	x.propose(&command.ChangeGrants{Put: []command.Grant{{User: x.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}}})
 	owner := func() *oidctest.Browser {
 		b := w.browser()
 		w.signIn(b, "ada@acme.example")
@@ -41,26 +41,26 @@ func TestConsole_signInTrial(t *testing.T) {
 		"do": {"create"}, "issuer": {other.Issuer()}, "client_id": {"new"}, "client_secret": {"new secret"}, "domains": {"acme.example"},
 	}).header.Get("Location")
 
-	for email, tells := range map[string]string{
+	for email, wantText := range map[string]string{
 		"ada@acme.example": "You would be signed in as ada@acme.example.",
 		"eve@acme.example": "No person here matches this account.",
 	} {
 		b := owner()
 		b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(other.Issuer(), u.Scheme+"://"+u.Host) }
-		begun := w.do(b, http.MethodPost, page, url.Values{"do": {"test"}})
-		if begun.status != http.StatusSeeOther {
-			t.Fatalf("the test does not begin: %d\n%s", begun.status, begun.body)
+		started := w.do(b, http.MethodPost, page, url.Values{"do": {"test"}})
+		if started.status != http.StatusSeeOther {
+			t.Fatalf("the test does not begin: %d\n%s", started.status, started.body)
 		}
-		back := w.authorize(b, begun.header.Get("Location"), email)
-		x.both("new-"+email[:3], "new-"+email) // the region goes on meanwhile
-		before := w.seq()
-		if stranger := w.get(w.browser(), back); strings.Contains(stranger.body, email) {
+		callback := w.authenticateAtIdP(b, started.header.Get("Location"), email)
+		x.addProvisionedUser("new-"+email[:3], "new-"+email) // the region goes on meanwhile
+		before := w.ledgerSeq()
+		if stranger := w.get(w.browser(), callback); strings.Contains(stranger.body, email) {
 			t.Errorf("another browser sees the test of %s", email)
 		}
-		if got := w.get(b, back); !strings.Contains(got.body, tells) || !strings.Contains(got.body, "new-"+email[:3]) || strings.Contains(got.body, "new secret") {
+		if got := w.get(b, callback); !strings.Contains(got.body, wantText) || !strings.Contains(got.body, "new-"+email[:3]) || strings.Contains(got.body, "new secret") {
 			t.Errorf("%s: %d\n%s", email, got.status, got.body)
 		}
-		if after := w.seq(); after != before {
+		if after := w.ledgerSeq(); after != before {
 			t.Errorf("the test of %s wrote %d commands", email, after-before)
 		}
 		if status, _ := w.session(b); status != http.StatusOK {
@@ -69,8 +69,8 @@ func TestConsole_signInTrial(t *testing.T) {
 	}
 }
 
-// seq is how much was written.
-func (w *world) seq() uint64 {
+// ledgerSeq is how much was written.
+func (w *testEnv) ledgerSeq() uint64 {
 	view, err := w.ledger.View(w.t.Context(), state.Confirmed())
 	if err != nil {
 		w.t.Fatal(err)
@@ -78,59 +78,59 @@ func (w *world) seq() uint64 {
 	return view.Seq()
 }
 
-var secretShown = regexp.MustCompile(`dom_us_[0-9A-Za-z]{20,}`)
+var scimTokenPattern = regexp.MustCompile(`dom_us_[0-9A-Za-z]{20,}`)
 
 // A token is shown once, and only its last four characters afterwards. What is paused says so.
-func TestConsole_directorySync(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+func TestConsole_managesDirectorySync(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	send := func(path string, form url.Values) reply {
-		return o.do(ask{
+		return o.do(adminRequest{
 			method: "POST", path: "/console/acme" + path, body: form.Encode(), contentType: "application/x-www-form-urlencoded", session: e.owner, site: "same-origin",
 		})
 	}
-	made := send("/directory-sync", url.Values{"do": {"create-token"}, "name": {"Entra ID"}})
-	token := secretShown.FindString(made.body)
-	if token == "" || !strings.Contains(made.body, "/scim/v2/"+string(e.id)) {
-		t.Fatalf("%d\n%s", made.status, made.body)
+	created := send("/directory-sync", url.Values{"do": {"create-token"}, "name": {"Entra ID"}})
+	token := scimTokenPattern.FindString(created.body)
+	if token == "" || !strings.Contains(created.body, "/scim/v2/"+string(e.id)) {
+		t.Fatalf("%d\n%s", created.status, created.body)
 	}
-	list := o.do(ask{method: "GET", path: "/console/acme/directory-sync", session: e.owner}).body
+	list := o.do(adminRequest{method: "GET", path: "/console/acme/directory-sync", session: e.owner}).body
 	if strings.Contains(list, token) || !strings.Contains(list, "…"+token[len(token)-4:]) {
 		t.Errorf("the list shows\n%s", list)
 	}
-	for _, c := range []struct{ do, tells string }{{"pause", `value="resume"`}, {"resume", `value="pause"`}} {
-		if got := send("/directory-sync", url.Values{"do": {c.do}}); !strings.Contains(got.body, c.tells) {
+	for _, c := range []struct{ do, wantText string }{{"pause", `value="resume"`}, {"resume", `value="pause"`}} {
+		if got := send("/directory-sync", url.Values{"do": {c.do}}); !strings.Contains(got.body, c.wantText) {
 			t.Errorf("%s: %d\n%s", c.do, got.status, got.body)
 		}
 	}
 	// Settings keep what their form does not name.
 	send("/settings", url.Values{"do": {"save"}, "sign_in.session_lifetime": {"3600"}})
 	send("/settings", url.Values{"do": {"save"}, "phone.may_change": {"false", "true"}, "phone.must_confirm": {"false"}})
-	got := o.must(http.StatusOK, ask{method: "GET", path: e.path})
+	got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path})
 	if policy, phone := got["sign_in"].(map[string]any), got["phone"].(map[string]any); policy["session_lifetime"] != 3600.0 || phone["may_change"] != true || phone["must_confirm"] != false {
 		t.Errorf("the organization has %v, %v", policy, phone)
 	}
 }
 
 // An emergency address helps once it has a passkey or codes, and the owner sees which one has.
-func TestConsole_emergencyAddress(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	shown := func(path string) string {
-		return o.do(ask{method: "GET", path: "/console/acme" + path, session: e.owner}).body
+func TestConsole_showsBreakGlassReadiness(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	getPage := func(path string) string {
+		return o.do(adminRequest{method: "GET", path: "/console/acme" + path, session: e.owner}).body
 	}
 	const unready = "sign-in not set up yet"
 	e.propose(&command.PutRecovery{Email: "help@acme.example", Handle: "help", Hashes: []directory.Hash{{1}}})
-	if page := shown("/sign-in"); !strings.Contains(page, ">ready") || strings.Contains(page, unready) {
+	if page := getPage("/sign-in"); !strings.Contains(page, ">ready") || strings.Contains(page, unready) {
 		t.Errorf("an address with a passkey is not ready\n%s", page)
 	}
-	o.must(http.StatusOK, ask{method: "PATCH", path: e.path, body: `{"sign_in":{"require_sso":true}}`})
-	got := o.do(ask{method: "POST", path: "/console/acme/sign-in", session: e.breakGlass, site: "same-origin", contentType: "application/x-www-form-urlencoded", body: "do=stop-requiring"})
-	if got.status != http.StatusOK || o.must(http.StatusOK, ask{method: "GET", path: e.path})["sign_in"].(map[string]any)["require_sso"] != false {
+	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"sign_in":{"require_sso":true}}`})
+	got := o.do(adminRequest{method: "POST", path: "/console/acme/sign-in", session: e.breakGlass, site: "same-origin", contentType: "application/x-www-form-urlencoded", body: "do=stop-requiring"})
+	if got.status != http.StatusOK || o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path})["sign_in"].(map[string]any)["require_sso"] != false {
 		t.Errorf("an emergency address does not let people in without the provider: %d\n%s", got.status, got.body)
 	}
-	o.must(http.StatusOK, ask{method: "PATCH", path: e.path, body: `{"break_glass":["new@acme.example"]}`})
-	if page := shown("/sign-in"); strings.Contains(page, ">ready") || !strings.Contains(page, unready) {
+	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"break_glass":["new@acme.example"]}`})
+	if page := getPage("/sign-in"); strings.Contains(page, ">ready") || !strings.Contains(page, unready) {
 		t.Errorf("an address that has set up nothing is ready\n%s", page)
 	}
 }

@@ -14,26 +14,26 @@ import (
 	"domicile/internal/api"
 )
 
-// looker is somebody who looks at the console.
-type looker struct {
+// consoleUser is somebody who looks at the console.
+type consoleUser struct {
 	role    string
 	caller  api.Caller
 	session string
 }
 
-// lookers are one of each kind of people.
-func (e *estate) lookers() []looker {
-	e.office.t.Helper()
-	admin := e.make("/users", `{"email":"admin@`+e.slug+`.example","role":"administrator"}`)
+// setUpConsoleUsers are one of each kind of people.
+func (e *orgFixture) setUpConsoleUsers() []consoleUser {
+	e.env.t.Helper()
+	admin := e.create("/users", `{"email":"admin@`+e.slug+`.example","role":"administrator"}`)
 	session, _ := e.signInLocal("admin@"+e.slug+".example", directory.ResourceID(admin))
-	e.office.must(http.StatusOK, ask{ // the member administers a team
-		method: "PUT", path: e.path + "/teams/" + e.names["team"] + "/members/" + e.names["user"], body: `{"role":"administrator"}`,
+	e.env.mustDo(http.StatusOK, adminRequest{ // the member administers a team
+		method: "PUT", path: e.path + "/teams/" + e.params["team"] + "/members/" + e.params["user"], body: `{"role":"administrator"}`,
 	})
-	all := []looker{
+	all := []consoleUser{
 		{"owner", api.Caller{Authority: api.Owner}, e.owner},
 		{"administrator", api.Caller{Authority: api.Administrator}, session},
 		{"break-glass address", api.Caller{Authority: api.BreakGlass}, e.breakGlass},
-		{"member", api.Caller{Authority: api.Person}, e.person},
+		{"member", api.Caller{Authority: api.Person}, e.member},
 	}
 	for i := range all {
 		all[i].caller.Organization = string(e.id)
@@ -41,45 +41,45 @@ func (e *estate) lookers() []looker {
 	return all
 }
 
-// addressOf returns where a page of the estate is, about something that is there.
-func (e *estate) addressOf(page *pages.Page) string {
+// consolePagePath returns where a page of the estate is, about something that is there.
+func (e *orgFixture) consolePagePath(page *pages.Page) string {
 	path := pages.Root(e.slug) + page.Path
 	if strings.Contains(path, "/sync-log/") {
 		e.propose(&command.AppendSyncLog{Rows: []directory.SyncRow{{Actor: "operator", Resource: "User", Name: "ann", Status: 400}}})
-		rows := e.office.must(http.StatusOK, ask{method: "GET", path: e.path + "/sync-log"})["sync_log"].([]any)
-		e.names["row"] = rows[0].(map[string]any)["id"].(string)
+		rows := e.env.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/sync-log"})["sync_log"].([]any)
+		e.params["row"] = rows[0].(map[string]any)["id"].(string)
 	}
-	for below, name := range map[string]string{"/people/": "user", "/teams/": "team", "/requests/": "request", "/connect/": "user", "/sync-log/": "row", "/restore/": "loss", "/webhooks/": "webhook"} {
-		if strings.Contains(path, below) {
-			path = strings.Replace(path, ":id", e.names[name], 1)
+	for segment, name := range map[string]string{"/people/": "user", "/teams/": "team", "/requests/": "request", "/connect/": "user", "/sync-log/": "row", "/restore/": "loss", "/webhooks/": "webhook"} {
+		if strings.Contains(path, segment) {
+			path = strings.Replace(path, ":id", e.params[name], 1)
 		}
 	}
 	return path
 }
 
 // Every page opens for those who may run its operation, and for nobody else; so does each of its forms, from our own pages only.
-func TestConsole_rights(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	e.group("Sales", e.provisioned("sam"))
-	e.group("Sales")
-	other := o.estate("umbrella")
-	for _, who := range e.lookers() {
-		for i := range pages.OfOrganization {
-			page := &pages.OfOrganization[i]
-			address, want := e.addressOf(page), http.StatusForbidden
-			if page.For.May(who.caller) {
+func TestConsole_enforcesPermissions(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	e.putSCIMGroup("Sales", e.provisionUser("sam"))
+	e.putSCIMGroup("Sales")
+	other := o.newOrgFixture("umbrella")
+	for _, who := range e.setUpConsoleUsers() {
+		for i := range pages.OrganizationPages {
+			page := &pages.OrganizationPages[i]
+			address, want := e.consolePagePath(page), http.StatusForbidden
+			if page.Requires.Allows(who.caller) {
 				want = http.StatusOK
 			}
-			got := o.do(ask{method: "GET", path: address, session: who.session})
+			got := o.do(adminRequest{method: "GET", path: address, session: who.session})
 			if got.status != want || strings.Contains(got.body, "ZgotmplZ") {
 				t.Errorf("%s opens %s: %d, want %d\n%s", who.role, address, got.status, want, got.body)
 			}
-			if got := o.do(ask{method: "GET", path: other.addressOf(page), session: who.session}); got.status != http.StatusNotFound {
-				t.Errorf("%s opens %s: %d, want 404", who.role, other.addressOf(page), got.status)
+			if got := o.do(adminRequest{method: "GET", path: other.consolePagePath(page), session: who.session}); got.status != http.StatusNotFound {
+				t.Errorf("%s opens %s: %d, want 404", who.role, other.consolePagePath(page), got.status)
 			}
-			for do := range page.Acts {
-				form := ask{method: "POST", path: address, body: url.Values{"do": {do}}.Encode(), contentType: "application/x-www-form-urlencoded", session: who.session}
+			for do := range page.Actions {
+				form := adminRequest{method: "POST", path: address, body: url.Values{"do": {do}}.Encode(), contentType: "application/x-www-form-urlencoded", session: who.session}
 				form.site = "cross-site"
 				if got := o.do(form); got.status != http.StatusForbidden {
 					t.Errorf("%s sends %q to %s from another site: %d, want 403", who.role, do, address, got.status)
@@ -92,80 +92,80 @@ func TestConsole_rights(t *testing.T) {
 	}
 }
 
-// scim asks as the estate's identity provider does.
-func (e *estate) scim(method, path, body string) map[string]any {
-	e.office.t.Helper()
-	if e.names["bearer"] == "" {
-		made := e.office.must(http.StatusCreated, ask{method: "POST", path: e.path + "/scim-tokens", body: `{"name":"x"}`})
-		e.names["bearer"] = "Bearer " + made["token"].(string)
+// mustSCIM asks as the estate's identity provider does.
+func (e *orgFixture) mustSCIM(method, path, body string) map[string]any {
+	e.env.t.Helper()
+	if e.params["bearer"] == "" {
+		created := e.env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/scim-tokens", body: `{"name":"x"}`})
+		e.params["bearer"] = "Bearer " + created["token"].(string)
 	}
-	return e.office.must(map[string]int{"POST": http.StatusCreated, "PUT": http.StatusOK}[method], ask{
-		method: method, path: "/scim/v2/" + string(e.id) + path, body: body, token: e.names["bearer"], contentType: "application/scim+json",
+	return e.env.mustDo(map[string]int{"POST": http.StatusCreated, "PUT": http.StatusOK}[method], adminRequest{
+		method: method, path: "/scim/v2/" + string(e.id) + path, body: body, token: e.params["bearer"], contentType: "application/scim+json",
 	})
 }
 
-// provisioned makes somebody whom the identity provider manages, and returns the id.
-func (e *estate) provisioned(name string) string {
-	e.office.t.Helper()
-	return e.scim("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","active":true}`)["id"].(string)
+// provisionUser makes somebody whom the identity provider manages, and returns the id.
+func (e *orgFixture) provisionUser(name string) string {
+	e.env.t.Helper()
+	return e.mustSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","active":true}`)["id"].(string)
 }
 
-// group gives a group of the identity provider's these members and no others. What it takes away is the estate's loss.
-func (e *estate) group(name string, members ...string) {
-	e.office.t.Helper()
+// putSCIMGroup gives a group of the identity provider's these members and no others. What it takes away is the estate's loss.
+func (e *orgFixture) putSCIMGroup(name string, members ...string) {
+	e.env.t.Helper()
 	list := []map[string]string{}
 	for _, id := range members {
 		list = append(list, map[string]string{"value": id})
 	}
 	body, _ := json.Marshal(map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": name, "members": list})
-	if e.names["group "+name] == "" {
-		e.names["group "+name] = e.scim("POST", "/Groups", string(body))["id"].(string)
+	if e.params["group "+name] == "" {
+		e.params["group "+name] = e.mustSCIM("POST", "/Groups", string(body))["id"].(string)
 		return
 	}
-	e.scim("PUT", "/Groups/"+e.names["group "+name], string(body))
-	if losses := e.office.must(http.StatusOK, ask{method: "GET", path: e.path + "/losses"})["losses"].([]any); len(losses) > 0 {
-		e.names["loss"] = losses[0].(map[string]any)["id"].(string)
+	e.mustSCIM("PUT", "/Groups/"+e.params["group "+name], string(body))
+	if losses := e.env.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/losses"})["losses"].([]any); len(losses) > 0 {
+		e.params["loss"] = losses[0].(map[string]any)["id"].(string)
 	}
 }
 
-// send sends a form of a page as an owner.
-func (e *estate) send(path string, form url.Values) reply {
-	e.office.t.Helper()
-	return e.office.do(ask{
+// submitAsOwner sends a form of a page as an owner.
+func (e *orgFixture) submitAsOwner(path string, form url.Values) reply {
+	e.env.t.Helper()
+	return e.env.do(adminRequest{
 		method: "POST", path: pages.Root(e.slug) + path, body: form.Encode(), contentType: "application/x-www-form-urlencoded",
 		session: e.owner, site: "same-origin",
 	})
 }
 
 // A form that is refused comes back as it was typed, with the reason.
-func TestConsole_refusedForm(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+func TestConsole_rejectedFormKeepsInput(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	for _, c := range []struct {
-		form   url.Values
-		status int
-		tells  string
+		form     url.Values
+		status   int
+		wantText string
 	}{
 		{url.Values{"do": {"invite"}, "email": {`"><script>`}}, http.StatusBadRequest, `value="&#34;&gt;&lt;script&gt;"`},
-		{url.Values{"do": {"invite"}, "email": {"ann@acme.example"}}, http.StatusConflict, `ann@acme.example is here already.</a> <a href="/console/acme/people/` + e.names["user"]},
+		{url.Values{"do": {"invite"}, "email": {"ann@acme.example"}}, http.StatusConflict, `ann@acme.example is here already.</a> <a href="/console/acme/people/` + e.params["user"]},
 		{url.Values{"do": {"invite"}}, http.StatusBadRequest, `role="alert"`},
 		{url.Values{"do": {"something else"}}, http.StatusBadRequest, "this page does not support"},
 		{url.Values{"do": {"invite"}, "email": {"bob@acme.example"}}, http.StatusOK, "bob@acme.example"},
 	} {
-		if got := e.send("/people", c.form); got.status != c.status || !strings.Contains(strings.ToLower(got.body), strings.ToLower(c.tells)) || strings.Contains(got.body, "<script>") {
-			t.Errorf("%v: %d, want %d with %q\n%s", c.form, got.status, c.status, c.tells, got.body)
+		if got := e.submitAsOwner("/people", c.form); got.status != c.status || !strings.Contains(strings.ToLower(got.body), strings.ToLower(c.wantText)) || strings.Contains(got.body, "<script>") {
+			t.Errorf("%v: %d, want %d with %q\n%s", c.form, got.status, c.status, c.wantText, got.body)
 		}
 	}
 }
 
 // What the API refuses is told in the language of the browser, with its values.
-func TestConsole_refusalsInGerman(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	e.make("/teams", `{"name":"Sales"}`)
+func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	e.create("/teams", `{"name":"Sales"}`)
 	for _, c := range []struct {
-		path, tells string
-		form        url.Values
+		path, wantText string
+		form           url.Values
 	}{
 		{"/teams", `heißt schon "Sales"`, url.Values{"do": {"create"}, "name": {"Sales"}}},
 		{"/teams", "„Name“ ist zu lang: höchstens", url.Values{"do": {"create"}, "name": {strings.Repeat("x", 5000)}}},
@@ -173,22 +173,22 @@ func TestConsole_refusalsInGerman(t *testing.T) {
 		{"/keys", "„Ablaufdatum“ muss in der Zukunft liegen", url.Values{"do": {"create"}, "name": {"x"}, "rights": {"people:read"}, "expires_at": {"2001-01-01"}}},
 		{"/webhooks", "Die Adresse muss mit https beginnen", url.Values{"do": {"create"}, "name": {"x"}, "url": {"ftp://x.example"}}},
 	} {
-		got := o.do(ask{
+		got := o.do(adminRequest{
 			method: "POST", path: "/console/acme" + c.path, body: c.form.Encode(), contentType: "application/x-www-form-urlencoded",
 			session: e.owner, site: "same-origin", language: "de",
 		})
 		_, alert, _ := strings.Cut(html.UnescapeString(got.body), `role="alert"`)
-		if alert, _, _ = strings.Cut(alert, "</p>"); !strings.Contains(alert, c.tells) {
-			t.Errorf("%s: %d says %q, not %q", c.path, got.status, alert, c.tells)
+		if alert, _, _ = strings.Cut(alert, "</p>"); !strings.Contains(alert, c.wantText) {
+			t.Errorf("%s: %d says %q, not %q", c.path, got.status, alert, c.wantText)
 		}
 	}
 }
 
 // Somebody who is not signed in gets the way to the sign-in page, and back.
-func TestConsole_signedOut(t *testing.T) {
-	o := newOffice(t)
+func TestConsole_redirectsToSignIn(t *testing.T) {
+	o := newAdminEnv(t)
 	o.server.Client().CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	got := o.do(ask{method: "GET", path: "/console/acme/people?search=x", token: "-"})
+	got := o.do(adminRequest{method: "GET", path: "/console/acme/people?search=x", token: "-"})
 	if want := "/login?return_to=" + url.QueryEscape("/console/acme/people?search=x"); got.header.Get("Location") != want {
 		t.Errorf("%d to %s, want %s", got.status, got.header.Get("Location"), want)
 	}
@@ -196,9 +196,9 @@ func TestConsole_signedOut(t *testing.T) {
 
 // A form that is sent after the session has ended comes back with all that was typed, but for secrets, and can be sent again. Another
 // site's form, and one that is too large, come back with nothing.
-func TestConsole_endedSession(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+func TestConsole_keepsFormInputAfterSessionEnds(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	const typed, escaped, secret = `Bob "><script>`, `value="Bob &#34;&gt;&lt;script&gt;"`, "dont-show-me"
 	form := url.Values{"do": {"invite"}, "email": {"bob@acme.example"}, "display_name": {typed}, "client_secret": {secret}}
 	large := url.Values{"display_name": {typed + strings.Repeat("x", 1<<20)}}
@@ -206,7 +206,7 @@ func TestConsole_endedSession(t *testing.T) {
 		path, site string
 		form       url.Values
 		status     int
-		tells      []string
+		wantTexts  []string
 	}{
 		{"/console/acme/people?search=x", "same-origin", form, http.StatusUnauthorized, []string{
 			escaped, `name="do" value="invite"`, `name="client_secret" type="password"`, "Send again", `href="/login?return_to=%2Fconsole%2Facme%2Fpeople%3Fsearch%3Dx" target="_blank"`,
@@ -215,17 +215,17 @@ func TestConsole_endedSession(t *testing.T) {
 		{"/console/acme/people", "cross-site", form, http.StatusForbidden, nil},
 		{"/console/acme/people", "same-origin", large, http.StatusRequestEntityTooLarge, nil},
 	} {
-		got := o.do(ask{method: "POST", path: c.path, body: c.form.Encode(), contentType: "application/x-www-form-urlencoded", token: "-", site: c.site})
-		if got.status != c.status || strings.Contains(got.body, secret) || strings.Contains(got.body, "<script>") || strings.Contains(got.body, escaped) != (c.tells != nil) {
+		got := o.do(adminRequest{method: "POST", path: c.path, body: c.form.Encode(), contentType: "application/x-www-form-urlencoded", token: "-", site: c.site})
+		if got.status != c.status || strings.Contains(got.body, secret) || strings.Contains(got.body, "<script>") || strings.Contains(got.body, escaped) != (c.wantTexts != nil) {
 			t.Errorf("%s from %s: %d, want %d\n%s", c.path, c.site, got.status, c.status, got.body)
 		}
-		for _, text := range c.tells {
+		for _, text := range c.wantTexts {
 			if !strings.Contains(got.body, text) {
 				t.Errorf("%s: no %q in\n%s", c.path, text, got.body)
 			}
 		}
 	}
-	if got := e.send("/people", form); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
+	if got := e.submitAsOwner("/people", form); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
 		t.Errorf("sent again: %d\n%s", got.status, got.body)
 	}
 }

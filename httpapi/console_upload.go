@@ -10,9 +10,9 @@ import (
 	"domicile/internal/ui"
 )
 
-// readUpload reads a form with files into PostForm, each file in base64 as the API takes it; any other request stays as it is. A file that is
+// parseMultipartForm reads a form with files into PostForm, each file in base64 as the API takes it; any other request stays as it is. A file that is
 // too large ends the form, so that the page can say so at its field: templates put files last.
-func readUpload(r *http.Request) error {
+func parseMultipartForm(r *http.Request) error {
 	parts, err := r.MultipartReader()
 	if err != nil {
 		return nil //nolint:nilerr // it is another kind of form
@@ -23,11 +23,11 @@ func readUpload(r *http.Request) error {
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
-			return formFault(err)
+			return bodyReadError(err)
 		}
 		content, err := io.ReadAll(io.LimitReader(part, ui.MaxLogo+1))
 		if err != nil {
-			return formFault(err)
+			return bodyReadError(err)
 		}
 		value := string(content)
 		if part.FileName() != "" {

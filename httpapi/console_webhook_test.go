@@ -10,10 +10,10 @@ import (
 )
 
 // The page of a webhook says that its application stopped it, and starts it again with one button.
-func TestField_surroundings02_console(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	id := e.make("/webhooks", `{"name":"Shop","url":"https://shop.example/events"}`)
+func TestConsole_restartsWebhookStoppedByReceiver(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	id := e.create("/webhooks", `{"name":"Shop","url":"https://shop.example/events"}`)
 	webhook := func() *directory.Webhook {
 		for w := range o.ledger.FSM.View().Webhooks() {
 			if string(w.ID) == id {
@@ -24,9 +24,9 @@ func TestField_surroundings02_console(t *testing.T) {
 		return nil
 	}
 	w := webhook()
-	tried := directory.Delivery{Type: "user.created", Status: 410, At: w.Created}
-	o.ledger.Must(w.Organization, &command.AckWebhook{ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Created, Tries: []directory.Delivery{tried}})
-	page := e.open("/webhooks/" + id).body
+	delivery := directory.Delivery{Type: "user.created", Status: 410, At: w.Created}
+	o.ledger.MustApply(w.Organization, &command.AckWebhook{ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Created, Tries: []directory.Delivery{delivery}})
+	page := e.openPage("/webhooks/" + id).body
 	for _, want := range []string{"responded with 410 Gone", "Start again", "Stopped by the application"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q\n%s", want, page)
@@ -35,10 +35,10 @@ func TestField_surroundings02_console(t *testing.T) {
 	if strings.Contains(page, "Skip this event") {
 		t.Error("the page offers to pass over an event, which would not start it")
 	}
-	if overview := e.open("").body; !strings.Contains(overview, "A webhook is failing.") {
+	if overview := e.openPage("").body; !strings.Contains(overview, "A webhook is failing.") {
 		t.Error("the overview does not tell of it")
 	}
-	e.send("/webhooks/"+id, url.Values{"do": {"start"}})
+	e.submitAsOwner("/webhooks/"+id, url.Values{"do": {"start"}})
 	if w := webhook(); w.Paused || w.Gone != 0 {
 		t.Errorf("started again it is %+v", w)
 	}

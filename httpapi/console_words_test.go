@@ -11,14 +11,14 @@ import (
 )
 
 // Pages say what somebody can do something with, in their own language, whatever was asked for.
-func TestConsole_words(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	e.scim("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"e.yilmaz","displayName":"Emre Yılmaz"}`)
+func TestConsole_showsHelpfulMessages(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	e.mustSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"e.yilmaz","displayName":"Emre Yılmaz"}`)
 	for _, c := range []struct {
 		path, language string
 		status         int
-		tells          []string
+		wantTexts      []string
 	}{
 		{"/console/acme/", "", http.StatusOK, []string{"<h1>"}},
 		{"/console/acme/nowhere", "de", http.StatusNotFound, []string{"Nicht gefunden", "Diese Seite gibt es nicht."}},
@@ -30,11 +30,11 @@ func TestConsole_words(t *testing.T) {
 		{"/console/acme/sign-ins?user=nobody", "", http.StatusOK, []string{"No matching entries."}},
 		{"/console/acme/webhooks", "", http.StatusOK, []string{"No deliveries yet"}},
 	} {
-		got := o.do(ask{method: "GET", path: c.path, session: e.owner, language: c.language})
+		got := o.do(adminRequest{method: "GET", path: c.path, session: e.owner, language: c.language})
 		if got.status != c.status {
 			t.Errorf("%.60s: %d, want %d", c.path, got.status, c.status)
 		}
-		for _, text := range c.tells {
+		for _, text := range c.wantTexts {
 			if !strings.Contains(html.UnescapeString(got.body), text) {
 				t.Errorf("%.60s does not say %q\n%s", c.path, text, got.body)
 			}
@@ -43,57 +43,59 @@ func TestConsole_words(t *testing.T) {
 }
 
 // A domain may be written as it is spoken, or pasted with what is around it.
-func TestConsole_typedDomain(t *testing.T) {
-	e := newOffice(t).estate("acme")
+func TestConsole_normalizesDomainInput(t *testing.T) {
+	e := newAdminEnv(t).newOrgFixture("acme")
 	for typed, domain := range map[string]string{
 		"Bücher.example": "xn--bcher-kva.example", "https://www.shop.example/about": "www.shop.example", "ada@mail.example": "mail.example",
 	} {
-		if got := e.send("/domains", url.Values{"do": {"claim"}, "name": {typed}}); got.status != http.StatusOK || !strings.Contains(got.body, `id="`+domain+`"`) {
+		if got := e.submitAsOwner("/domains", url.Values{"do": {"claim"}, "name": {typed}}); got.status != http.StatusOK || !strings.Contains(got.body, `id="`+domain+`"`) {
 			t.Errorf("%s: %d\n%s", typed, got.status, got.body)
 		}
 	}
 }
 
 // What shows a secret once makes no second one when it is loaded again; the same form makes another after its page was opened.
-func TestConsole_loadedAgain(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+func TestConsole_reloadDoesNotCreateSecondSecret(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	o.server.Client().Jar, _ = cookiejar.New(nil)
 	form := url.Values{"do": {"create"}, "name": {"Payroll"}, "rights": {"people:read"}}
-	keys := func() int { return strings.Count(o.do(ask{method: "GET", path: e.path + "/keys"}).body, "Payroll") }
+	keys := func() int {
+		return strings.Count(o.do(adminRequest{method: "GET", path: e.path + "/keys"}).body, "Payroll")
+	}
 	for i, want := range []struct {
-		tells string
-		keys  int
+		text string
+		keys int
 	}{{"shown only once", 1}, {"was already created", 1}, {"shown only once", 2}} {
-		if got := e.send("/keys", form); got.status != http.StatusOK || !strings.Contains(got.body, want.tells) || keys() != want.keys {
+		if got := e.submitAsOwner("/keys", form); got.status != http.StatusOK || !strings.Contains(got.body, want.text) || keys() != want.keys {
 			t.Errorf("sent the %d. time: %d and %d keys\n%s", i+1, got.status, keys(), got.body)
 		}
 	}
 }
 
 // What cannot be taken back is asked for on a page where there is no script.
-func TestConsole_asksFirst(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+func TestConsole_confirmsIrreversibleActions(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	o.server.Client().Jar, _ = cookiejar.New(nil)
-	id := e.make("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
+	id := e.create("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
 	for _, step := range []struct {
-		form  url.Values
-		tells string
+		form     url.Values
+		wantText string
 	}{
 		{url.Values{"do": {"delete"}}, "Delete the webhook?"},
 		{url.Values{"do": {"delete"}, "sure": {"true"}}, "The webhook was deleted."},
 	} {
-		if got := e.send("/webhooks/"+id, step.form); got.status != http.StatusOK || !strings.Contains(got.body, step.tells) {
-			t.Errorf("%v: %d, want %q\n%s", step.form, got.status, step.tells, got.body)
+		if got := e.submitAsOwner("/webhooks/"+id, step.form); got.status != http.StatusOK || !strings.Contains(got.body, step.wantText) {
+			t.Errorf("%v: %d, want %q\n%s", step.form, got.status, step.wantText, got.body)
 		}
 	}
 }
 
 // A day that was chosen is the last one, wherever it is shown again.
-func TestConsole_lastDay(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+func TestConsole_showsExpiryDateAsEntered(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	day := time.Now().AddDate(0, 1, 0).UTC()
 	for _, c := range []struct {
 		path string
@@ -104,10 +106,10 @@ func TestConsole_lastDay(t *testing.T) {
 		{"/directory-sync", url.Values{"do": {"create-token"}, "name": {"Entra"}}},
 	} {
 		c.form.Set("expires_at", day.Format(time.DateOnly))
-		made := e.send(c.path, c.form)
-		shown := o.do(ask{method: "GET", path: "/console/acme" + c.path, session: e.owner})
-		if want := day.Format("Jan 2, 2006"); !strings.Contains(made.body+shown.body, want) {
-			t.Errorf("%s does not say %s: %d, %d\n%s", c.path, want, made.status, shown.status, shown.body)
+		created := e.submitAsOwner(c.path, c.form)
+		listPage := o.do(adminRequest{method: "GET", path: "/console/acme" + c.path, session: e.owner})
+		if want := day.Format("Jan 2, 2006"); !strings.Contains(created.body+listPage.body, want) {
+			t.Errorf("%s does not say %s: %d, %d\n%s", c.path, want, created.status, listPage.status, listPage.body)
 		}
 	}
 }

@@ -24,9 +24,9 @@ func (a *server) setCookie(c *gin.Context, name, value string, age time.Duration
 	})
 }
 
-// setTransaction leaves a sign-in under way with the browser. Where the provider answers with a form on a page of its own,
+// setTransactionCookie leaves a sign-in under way with the browser. Where the provider answers with a form on a page of its own,
 // browsers send the cookie along only if it is for other sites too; plain-http development has to do without.
-func (a *server) setTransaction(c *gin.Context, redirect oidc.Redirect) {
+func (a *server) setTransactionCookie(c *gin.Context, redirect oidc.Redirect) {
 	site := http.SameSiteLaxMode
 	if redirect.CrossSite && !a.Dev {
 		site = http.SameSiteNoneMode
@@ -37,13 +37,13 @@ func (a *server) setTransaction(c *gin.Context, redirect oidc.Redirect) {
 	})
 }
 
-func (a *server) dropCookie(c *gin.Context, name string) { a.setCookie(c, name, "", -time.Second) }
+func (a *server) deleteCookie(c *gin.Context, name string) { a.setCookie(c, name, "", -time.Second) }
 
-// dropCookies drops those that the browser has.
-func (a *server) dropCookies(c *gin.Context, names ...string) {
+// deleteCookiesIfSet drops those that the browser has.
+func (a *server) deleteCookiesIfSet(c *gin.Context, names ...string) {
 	for _, name := range names {
 		if hasCookie(c.Request, name) {
-			a.dropCookie(c, name)
+			a.deleteCookie(c, name)
 		}
 	}
 }

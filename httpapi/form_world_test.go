@@ -11,84 +11,84 @@ import (
 	"golang.org/x/net/html/atom"
 )
 
-// open opens a page of the estate's console as an owner.
-func (e *estate) open(path string) reply {
-	e.office.t.Helper()
-	got := e.office.do(ask{method: "GET", path: "/console/" + e.slug + path, session: e.owner})
+// openPage opens a page of the estate's console as an owner.
+func (e *orgFixture) openPage(path string) reply {
+	e.env.t.Helper()
+	got := e.env.do(adminRequest{method: "GET", path: "/console/" + e.slug + path, session: e.owner})
 	if got.status != http.StatusOK {
-		e.office.t.Fatalf("%s: %d\n%s", path, got.status, got.body)
+		e.env.t.Fatalf("%s: %d\n%s", path, got.status, got.body)
 	}
 	return got
 }
 
-// untouched returns what a browser sends when somebody presses a button of a page and has touched nothing. About are names and values of hidden
+// defaultFormValues returns what a browser sends when somebody presses a button of a page and has touched nothing. About are names and values of hidden
 // fields, where several forms have the button.
-func untouched(t *testing.T, page reply, do string, about ...string) url.Values {
+func defaultFormValues(t *testing.T, page reply, action string, hiddenFields ...string) url.Values {
 	t.Helper()
 	root, err := html.Parse(strings.NewReader(page.body))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for node := range root.Descendants() {
-		if node.DataAtom != atom.Form || attribute(node, "method") != "post" {
+		if node.DataAtom != atom.Form || htmlAttr(node, "method") != "post" {
 			continue
 		}
-		sent, offers := sentBy(node)
-		if sent.Get("do") != do && !slices.Contains(offers, do) {
+		values, actions := parseFormControls(node)
+		if values.Get("do") != action && !slices.Contains(actions, action) {
 			continue
 		}
-		sent.Set("do", do)
-		fits := true
-		for i := 0; i < len(about); i += 2 {
-			fits = fits && sent.Get(about[i]) == about[i+1]
+		values.Set("do", action)
+		matches := true
+		for i := 0; i < len(hiddenFields); i += 2 {
+			matches = matches && values.Get(hiddenFields[i]) == hiddenFields[i+1]
 		}
-		if fits {
-			return sent
+		if matches {
+			return values
 		}
 	}
-	t.Fatalf("no form does %q %v in\n%s", do, about, page.body)
+	t.Fatalf("no form does %q %v in\n%s", action, hiddenFields, page.body)
 	return nil
 }
 
-// sentBy returns the successful controls of a form (HTML §4.10.21.4), and what its buttons do.
-func sentBy(form *html.Node) (sent url.Values, offers []string) {
-	sent = url.Values{}
+// parseFormControls returns the successful controls of a form (HTML §4.10.21.4), and what its buttons do.
+func parseFormControls(form *html.Node) (values url.Values, actions []string) {
+	values = url.Values{}
 	for node := range form.Descendants() {
-		name := attribute(node, "name")
+		name := htmlAttr(node, "name")
 		switch {
-		case name == "" || has(node, "disabled"):
+		case name == "" || hasHTMLAttr(node, "disabled"):
 		case node.DataAtom == atom.Button:
 			if name == "do" {
-				offers = append(offers, attribute(node, "value"))
+				actions = append(actions, htmlAttr(node, "value"))
 			}
 		case node.DataAtom == atom.Textarea:
-			sent.Add(name, strings.ReplaceAll(textWithin(node), "\n", "\r\n"))
+			values.Add(name, strings.ReplaceAll(textContent(node), "\n", "\r\n"))
 		case node.DataAtom == atom.Select:
 			var options []*html.Node
-			chosen := 0
+			selected := 0
 			for option := range node.Descendants() {
 				if option.DataAtom == atom.Option {
-					if has(option, "selected") {
-						chosen = len(options)
+					if hasHTMLAttr(option, "selected") {
+						selected = len(options)
 					}
 					options = append(options, option)
 				}
 			}
-			if value := attribute(options[chosen], "value"); has(options[chosen], "value") {
-				sent.Add(name, value)
+			if value := htmlAttr(options[selected], "value"); hasHTMLAttr(options[selected], "value") {
+				values.Add(name, value)
 			} else {
-				sent.Add(name, textWithin(options[chosen]))
+				values.Add(name, textContent(options[selected]))
 			}
 		case node.DataAtom == atom.Input:
-			if kind := attribute(node, "type"); kind != "checkbox" && kind != "radio" || has(node, "checked") {
-				sent.Add(name, attribute(node, "value"))
+			if kind := htmlAttr(node, "type"); kind != "checkbox" && kind != "radio" || hasHTMLAttr(node, "checked") {
+				values.Add(name, htmlAttr(node, "value"))
 			}
 		}
 	}
-	return sent, offers
+	return values, actions
 }
 
-func attribute(node *html.Node, name string) string {
+func htmlAttr(node *html.Node, name string) string {
 	for _, a := range node.Attr {
 		if a.Key == name {
 			return a.Val
@@ -97,15 +97,15 @@ func attribute(node *html.Node, name string) string {
 	return ""
 }
 
-func has(node *html.Node, name string) bool {
+func hasHTMLAttr(node *html.Node, name string) bool {
 	return slices.ContainsFunc(node.Attr, func(a html.Attribute) bool { return a.Key == name })
 }
 
-func textWithin(node *html.Node) string {
+func textContent(node *html.Node) string {
 	var text strings.Builder
-	for below := range node.Descendants() {
-		if below.Type == html.TextNode {
-			text.WriteString(below.Data)
+	for child := range node.Descendants() {
+		if child.Type == html.TextNode {
+			text.WriteString(child.Data)
 		}
 	}
 	return text.String()

@@ -16,62 +16,62 @@ import (
 // operatorActor names the operator in the ledger.
 const operatorActor = "operator"
 
-// admit lets those into a route of the API who may use it, and notes who they are.
-func (a *server) admit(need api.Need, run openapi.Handler) handler {
+// requirePermission lets those into a route of the API who may use it, and notes who they are.
+func (a *server) requirePermission(permission api.Permission, run openapi.Handler) handler {
 	return func(c *gin.Context) error {
-		judge := func() error { return a.judge(c, need) }
-		if err := judge(); err != nil {
+		authorize := func() error { return a.authorizeRequest(c, permission) }
+		if err := authorize(); err != nil {
 			return err // before the body is read
 		}
-		openapi.SetJudge(c, judge)
+		openapi.SetAuthorizer(c, authorize)
 		return run(c)
 	}
 }
 
-// judge finds out who asks, and whether they may.
-func (a *server) judge(c *gin.Context, need api.Need) error {
-	caller, err := a.callerOf(c, func(visitor api.Caller) bool { return visitor.ActsIn(c.Param("id")) })
+// authorizeRequest finds out who asks, and whether they may.
+func (a *server) authorizeRequest(c *gin.Context, permission api.Permission) error {
+	caller, err := a.authenticateCaller(c, func(linkCaller api.Caller) bool { return linkCaller.CanAccess(c.Param("id")) })
 	if err != nil {
 		return err
 	}
-	if person := caller.Authority != api.Operator && len(caller.Rights) == 0; person && !api.Owner.May(need.Least) {
-		return wantsToken()
+	if isUser := caller.Authority != api.Operator && len(caller.Rights) == 0; isUser && !api.Owner.AtLeast(permission.MinAuthority) {
+		return missingTokenError()
 	}
-	if err := a.notForged(c.Request); err != nil {
+	if err := a.checkCSRF(c.Request); err != nil {
 		return err
 	}
 	openapi.SetCaller(c, caller)
-	return admin.Allow(api.At{Caller: caller, Organization: c.Param("id")}, need)
+	return admin.Allow(api.Call{Caller: caller, Organization: c.Param("id")}, permission)
 }
 
-// callerOf finds out who asks, whatever the request brings: a token or key, the cookie of a browser that a link opened, or the session
+// authenticateCaller finds out who asks, whatever the request brings: a token or key, the cookie of a browser that a link opened, or the session
 // of a person. A token comes first: somebody who sends one means it. A link comes before the session where it leads, and only there:
 // anybody can send somebody else a link.
-func (a *server) callerOf(c *gin.Context, leads func(api.Caller) bool) (api.Caller, error) {
-	if token, given := bearer(c.Request); given {
-		return a.callerByToken(c, token)
+func (a *server) authenticateCaller(c *gin.Context, linkApplies func(api.Caller) bool) (api.Caller, error) {
+	if token, ok := bearerToken(c.Request); ok {
+		return a.authenticateToken(c, token)
 	}
-	visit, session := cookieValue(c.Request, a.visitCookie()), a.sessionToken(c.Request)
-	if visit == "" && session == "" {
-		return api.Caller{}, wantsToken()
+	linkCookie, session := cookieValue(c.Request, a.linkCookieName()), a.sessionToken(c.Request)
+	if linkCookie == "" && session == "" {
+		return api.Caller{}, missingTokenError()
 	}
-	visitor, err := a.Console.CallerByCookie(c.Request.Context(), visit, c.ClientIP())
-	if err == nil && leads(visitor) || session == "" || err != nil && directory.KindOf(err) != directory.KindUnauthenticated {
-		return visitor, err
+	linkCaller, err := a.Console.CallerByCookie(c.Request.Context(), linkCookie, c.ClientIP())
+	if err == nil && linkApplies(linkCaller) || session == "" || err != nil && directory.KindOf(err) != directory.KindUnauthenticated {
+		return linkCaller, err
 	}
-	who, refusal := a.who(c)
+	principal, sessionErr := a.currentUser(c)
 	switch {
-	case refusal != nil && err == nil:
-		return visitor, nil
-	case refusal != nil:
-		return api.Caller{}, refusal
+	case sessionErr != nil && err == nil:
+		return linkCaller, nil
+	case sessionErr != nil:
+		return api.Caller{}, sessionErr
 	}
-	caller, err := a.Console.CallerOf(c.Request.Context(), who.User, who.Session)
-	caller.Name, _ = shownAs(who)
+	caller, err := a.Console.CallerBySession(c.Request.Context(), principal.User, principal.Session)
+	caller.Name, _ = displayIdentity(principal)
 	return caller, err
 }
 
-func (a *server) callerByToken(c *gin.Context, token string) (api.Caller, error) {
+func (a *server) authenticateToken(c *gin.Context, token string) (api.Caller, error) {
 	if hash := a.OperatorTokenHash(); hash != [32]byte{} && seal.EqualHash(seal.HashToken(token), hash) {
 		return api.Caller{Actor: operatorActor, Authority: api.Operator}, nil
 	}
@@ -82,17 +82,17 @@ func (a *server) callerByToken(c *gin.Context, token string) (api.Caller, error)
 	return caller, err
 }
 
-func wantsToken() error {
+func missingTokenError() error {
 	return directory.Errorf(directory.KindUnauthenticated, "", "the operator's token is required, or a key: Authorization: Bearer …")
 }
 
-// notForged refuses a request that changes something and that another site may have sent with the cookies of a browser: it must
+// checkCSRF refuses a request that changes something and that another site may have sent with the cookies of a browser: it must
 // come from one of our own pages, and be of a type that no form can have.
-func (a *server) notForged(r *http.Request) error {
-	if _, given := bearer(r); given || r.Method == http.MethodGet || r.Method == http.MethodHead {
+func (a *server) checkCSRF(r *http.Request) error {
+	if _, ok := bearerToken(r); ok || r.Method == http.MethodGet || r.Method == http.MethodHead {
 		return nil
 	}
-	if !a.sameOrigin(r) {
+	if !a.isSameOrigin(r) {
 		return directory.Errorf(directory.KindForbidden, "", "the request did not come from one of our own pages")
 	}
 	if mediaType, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || mediaType != "application/json" {

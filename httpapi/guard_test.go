@@ -19,113 +19,113 @@ import (
 	"domicile/internal/seal"
 )
 
-// estate is an organization with one of everything that has an id, and sessions of those who stand for it.
-type estate struct {
-	office     *office
+// orgFixture is an organization with one of everything that has an id, and sessions of those who stand for it.
+type orgFixture struct {
+	env        *adminEnv
 	id         directory.OrganizationID
 	slug       string
 	path       string
-	names      map[string]string // of path parameters
+	params     map[string]string // of path parameters
 	owner      string            // a session of the root user
 	breakGlass string            // one of a break-glass address
-	person     string            // one of an invited person
+	member     string            // one of an invited person
 }
 
-func (o *office) estate(slug string) *estate {
+func (o *adminEnv) newOrgFixture(slug string) *orgFixture {
 	o.t.Helper()
 	domain := slug + ".example"
-	made := o.must(http.StatusCreated, ask{method: "POST", path: organizationsPath, body: `{"slug":"` + slug + `","name":"x","scim":"active",` +
+	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"` + slug + `","name":"x","scim":"active",` +
 		`"domains":["` + domain + `"],"root":{"email":"root@` + domain + `"},"break_glass":["help@` + domain + `"]}`})
-	e := &estate{office: o, slug: slug, id: directory.OrganizationID(made["id"].(string))}
+	e := &orgFixture{env: o, slug: slug, id: directory.OrganizationID(created["id"].(string))}
 	e.path = organizationsPath + "/" + string(e.id)
 	issuer := admintest.NewIssuer(o.t)
 	registration := func(client string) string {
 		return `"issuer":"` + issuer.URL + `","client_id":"` + client + `","client_secret":"hush"`
 	}
-	e.names = map[string]string{
+	e.params = map[string]string{
 		"id":         string(e.id),
-		"token":      e.make("/scim-tokens", `{"name":"x"}`),
-		"client":     e.make("/scim-clients", `{"name":"x","redirect_uris":["https://x.example/"]}`),
-		"user":       e.make("/users", `{"email":"ann@`+domain+`"}`),
-		"connection": e.make("/connections", `{`+registration(slug)+`}`),
-		"request":    e.make("/connection-requests", `{`+registration("next-"+slug)+`,"domains":["claimed.`+domain+`"]}`),
+		"token":      e.create("/scim-tokens", `{"name":"x"}`),
+		"client":     e.create("/scim-clients", `{"name":"x","redirect_uris":["https://x.example/"]}`),
+		"user":       e.create("/users", `{"email":"ann@`+domain+`"}`),
+		"connection": e.create("/connections", `{`+registration(slug)+`}`),
+		"request":    e.create("/connection-requests", `{`+registration("next-"+slug)+`,"domains":["claimed.`+domain+`"]}`),
 		"name":       "claimed." + domain,
 		"urn":        "urn:example:" + slug + ":User",
-		"team":       e.make("/teams", `{"name":"Payments"}`),
-		"link":       e.make("/setup-links", `{"steps":["domains"]}`),
-		"key":        e.make("/keys", `{"name":"x","rights":["people:read"]}`),
-		"webhook":    e.make("/webhooks", `{"name":"x","url":"https://x.example/"}`),
+		"team":       e.create("/teams", `{"name":"Payments"}`),
+		"link":       e.create("/setup-links", `{"steps":["domains"]}`),
+		"key":        e.create("/keys", `{"name":"x","rights":["people:read"]}`),
+		"webhook":    e.create("/webhooks", `{"name":"x","url":"https://x.example/"}`),
 		"row":        "1.0", "application": "none", "role": "administrator", "group": "none", "loss": "1", "organization": "none",
 	}
-	o.must(http.StatusOK, ask{method: "POST", path: e.path + "/connection-requests/" + e.names["request"] + "/submit", body: `{}`})
-	o.must(http.StatusCreated, ask{method: "PUT", path: e.path + "/schemas/" + e.names["urn"], body: `{"resource":"User","id":"` + e.names["urn"] +
+	o.mustDo(http.StatusOK, adminRequest{method: "POST", path: e.path + "/connection-requests/" + e.params["request"] + "/submit", body: `{}`})
+	o.mustDo(http.StatusCreated, adminRequest{method: "PUT", path: e.path + "/schemas/" + e.params["urn"], body: `{"resource":"User","id":"` + e.params["urn"] +
 		`","name":"X","attributes":[{"name":"x","type":"string"}]}`})
-	e.owner, e.names["session"] = e.signInLocal("root@"+domain, "")
+	e.owner, e.params["session"] = e.signInLocal("root@"+domain, "")
 	e.breakGlass, _ = e.signInLocal("help@"+domain, "")
-	e.person, _ = e.signInLocal("ann@"+domain, directory.ResourceID(e.names["user"]))
-	e.linked()
-	e.names["credentials"] = "handle-" + slug
+	e.member, _ = e.signInLocal("ann@"+domain, directory.ResourceID(e.params["user"]))
+	e.linkIdentity()
+	e.params["credentials"] = "handle-" + slug
 	e.propose(&command.PutRecovery{
-		Email: "ann@" + domain, Handle: e.names["credentials"], Hashes: []directory.Hash{directory.Hash(seal.HashToken(slug))},
+		Email: "ann@" + domain, Handle: e.params["credentials"], Hashes: []directory.Hash{directory.Hash(seal.HashToken(slug))},
 	})
 	return e
 }
 
-func (e *estate) make(path, body string) string {
-	e.office.t.Helper()
-	return e.office.must(http.StatusCreated, ask{method: "POST", path: e.path + path, body: body})["id"].(string)
+func (e *orgFixture) create(path, body string) string {
+	e.env.t.Helper()
+	return e.env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + path, body: body})["id"].(string)
 }
 
-func (e *estate) propose(p command.Payload) {
-	e.office.t.Helper()
-	e.office.ledger.Must(e.id, p)
+func (e *orgFixture) propose(p command.Payload) {
+	e.env.t.Helper()
+	e.env.ledger.MustApply(e.id, p)
 }
 
 // signInLocal gives an address a session, and returns its token and id.
-func (e *estate) signInLocal(email string, user directory.ResourceID) (token, id string) {
-	e.office.t.Helper()
-	return e.office.signInLocal(e.id, email, user)
+func (e *orgFixture) signInLocal(email string, user directory.ResourceID) (token, id string) {
+	e.env.t.Helper()
+	return e.env.signInLocal(e.id, email, user)
 }
 
 // signInLocal gives an address of an organization a session as a passkey would, and returns its token and id.
-func (w *world) signInLocal(org directory.OrganizationID, email string, user directory.ResourceID) (token, id string) {
+func (w *testEnv) signInLocal(org directory.OrganizationID, email string, user directory.ResourceID) (token, id string) {
 	w.t.Helper()
 	cookie, hash := seal.MintToken("dom_us_session_")
 	_, challenge := seal.MintToken("c")
 	session := directory.SessionID(seal.NewID())
-	w.ledger.Must(org, &command.OpenLocalSession{
+	w.ledger.MustApply(org, &command.OpenLocalSession{
 		ID: session, Hash: hash, Email: email, User: cmp.Or(user, directory.ResourceID(seal.NewID())), Challenge: challenge,
 		ChallengeExpiry: directory.Time(w.ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
 	})
 	return cookie.Reveal(), string(session)
 }
 
-// linked signs the invited person in through the provider, which ties an identity.
-func (e *estate) linked() {
-	e.office.t.Helper()
-	e.signedBy("")
-	links := e.office.must(http.StatusOK, ask{method: "GET", path: e.path + "/links"})["links"].([]any)
-	e.names["link"] = links[0].(map[string]any)["id"].(string)
+// linkIdentity signs the invited person in through the provider, which ties an identity.
+func (e *orgFixture) linkIdentity() {
+	e.env.t.Helper()
+	e.signInWithAlgorithm("")
+	links := e.env.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/links"})["links"].([]any)
+	e.params["link"] = links[0].(map[string]any)["id"].(string)
 }
 
-func (e *estate) view() *state.View {
-	e.office.t.Helper()
-	view, err := e.office.ledger.View(e.office.t.Context(), state.Confirmed())
+func (e *orgFixture) view() *state.View {
+	e.env.t.Helper()
+	view, err := e.env.ledger.View(e.env.t.Context(), state.Confirmed())
 	if err != nil {
-		e.office.t.Fatal(err)
+		e.env.t.Fatal(err)
 	}
 	return view
 }
 
-var parameter = regexp.MustCompile(`:(\w+)`)
+var pathParamPattern = regexp.MustCompile(`:(\w+)`)
 
-// at returns a route's path with the estate's names in it.
-func (e *estate) at(pattern string) string {
-	return parameter.ReplaceAllStringFunc(pattern, func(p string) string { return e.names[p[1:]] })
+// expandPath returns a route's path with the estate's names in it.
+func (e *orgFixture) expandPath(pattern string) string {
+	return pathParamPattern.ReplaceAllStringFunc(pattern, func(p string) string { return e.params[p[1:]] })
 }
 
-// bodies are requests that would do something, by operation; others get an empty object.
-var bodies = map[string]string{
+// sampleBodies are requests that would do something, by operation; others get an empty object.
+var sampleBodies = map[string]string{
 	"pinAlgorithm": `{"algorithm":""}`,
 	"rotateSecret": `{"client_secret":"stolen"}`, "editConnectionRequest": `{"issuer":"https://evil.example","client_id":"x"}`,
 	"createConnectionRequest": `{"issuer":"https://evil.example","client_id":"x"}`, "claimDomain": `{"name":"more.example"}`,
@@ -136,55 +136,55 @@ var bodies = map[string]string{
 }
 
 func bodyFor(r *openapi.Route) string {
-	if body, ok := bodies[r.ID]; ok {
+	if body, ok := sampleBodies[r.ID]; ok {
 		return body
 	}
 	return `{}`
 }
 
-func reads(r *openapi.Route) bool { return r.Method == http.MethodGet }
+func isReadRoute(r *openapi.Route) bool { return r.Method == http.MethodGet }
 
-// TestGuard_everyRoute walks every route of the API as everybody who is not its organization's owner. Nothing that is
+// TestAuthz_everyRouteRejectsUnauthorizedCallers walks every route of the API as everybody who is not its organization's owner. Nothing that is
 // refused reaches the ledger.
-func TestGuard_everyRoute(t *testing.T) {
-	o := newOffice(t)
-	mine, theirs := o.estate("mine"), o.estate("theirs")
+func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
+	o := newAdminEnv(t)
+	mine, theirs := o.newOrgFixture("mine"), o.newOrgFixture("theirs")
 	for _, r := range apiRoutes() {
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
 			o.t = t
-			defer o.unchanged(theirs)()
-			owns := strings.Contains(r.Path, "/organizations/:id")
-			if api.Owner.May(r.Least) && !owns {
+			defer o.expectUnchanged(theirs)()
+			orgScoped := strings.Contains(r.Path, "/organizations/:id")
+			if api.Owner.AtLeast(r.MinAuthority) && !orgScoped {
 				t.Fatal("owners may use a route that is not about their organization")
 			}
-			refused := func(session string, e *estate, want int) {
+			wantStatus := func(session string, e *orgFixture, want int) {
 				t.Helper()
-				got := o.do(ask{method: r.Method, path: e.at(r.Path), session: session, body: bodyFor(r)})
+				got := o.do(adminRequest{method: r.Method, path: e.expandPath(r.Path), session: session, body: bodyFor(r)})
 				if got.status != want {
 					t.Errorf("status %d, want %d: %s", got.status, want, got.body)
 				}
 			}
-			if !api.Owner.May(r.Least) {
-				for _, session := range []string{theirs.owner, theirs.breakGlass, theirs.person, mine.owner} {
-					refused(session, theirs, http.StatusUnauthorized)
+			if !api.Owner.AtLeast(r.MinAuthority) {
+				for _, session := range []string{theirs.owner, theirs.breakGlass, theirs.member, mine.owner} {
+					wantStatus(session, theirs, http.StatusUnauthorized)
 				}
 				return
 			}
-			refused(mine.owner, theirs, http.StatusNotFound)
-			refused(mine.breakGlass, theirs, http.StatusNotFound)
-			refused(mine.person, theirs, http.StatusNotFound)
-			refused(theirs.person, theirs, http.StatusForbidden)
-			refused("dom_us_session_nobody", theirs, http.StatusUnauthorized)
-			if !api.BreakGlass.May(r.Least) {
-				refused(theirs.breakGlass, theirs, http.StatusForbidden)
-			} else if reads(r) && r.ID != "checkConnectionRequest" {
-				refused(theirs.breakGlass, theirs, http.StatusOK)
+			wantStatus(mine.owner, theirs, http.StatusNotFound)
+			wantStatus(mine.breakGlass, theirs, http.StatusNotFound)
+			wantStatus(mine.member, theirs, http.StatusNotFound)
+			wantStatus(theirs.member, theirs, http.StatusForbidden)
+			wantStatus("dom_us_session_nobody", theirs, http.StatusUnauthorized)
+			if !api.BreakGlass.AtLeast(r.MinAuthority) {
+				wantStatus(theirs.breakGlass, theirs, http.StatusForbidden)
+			} else if isReadRoute(r) && r.ID != "checkConnectionRequest" {
+				wantStatus(theirs.breakGlass, theirs, http.StatusOK)
 			}
-			for name, a := range map[string]ask{
+			for name, a := range map[string]adminRequest{
 				"wrong token beside the session": {token: "Bearer wrong", session: theirs.owner},
 				"nobody":                         {token: "-"},
 			} {
-				a.method, a.path, a.body = r.Method, theirs.at(r.Path), bodyFor(r)
+				a.method, a.path, a.body = r.Method, theirs.expandPath(r.Path), bodyFor(r)
 				if got := o.do(a); got.status != http.StatusUnauthorized {
 					t.Errorf("%s: status %d", name, got.status)
 				}
@@ -193,30 +193,30 @@ func TestGuard_everyRoute(t *testing.T) {
 	}
 }
 
-// TestGuard_forgery walks every route that changes something with requests as other sites can have browsers send them.
-func TestGuard_forgery(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
+// TestAuthz_rejectsCrossSiteRequests walks every route that changes something with requests as other sites can have browsers send them.
+func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
 	for _, r := range apiRoutes() {
-		if reads(r) || !api.Owner.May(r.Least) {
+		if isReadRoute(r) || !api.Owner.AtLeast(r.MinAuthority) {
 			continue
 		}
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
 			o.t = t
-			defer o.unchanged(e)()
+			defer o.expectUnchanged(e)()
 			for name, test := range map[string]struct {
-				ask
+				adminRequest
 				want int
 			}{
-				"another site":     {ask{site: "cross-site"}, http.StatusForbidden},
-				"a sibling":        {ask{site: "same-site"}, http.StatusForbidden},
-				"another origin":   {ask{origin: "https://evil.example"}, http.StatusForbidden},
-				"no origin at all": {ask{origin: "null"}, http.StatusForbidden},
-				"a form":           {ask{site: "same-origin", contentType: "application/x-www-form-urlencoded"}, http.StatusUnsupportedMediaType},
-				"plain text":       {ask{origin: "https://us.example.com", contentType: "text/plain"}, http.StatusUnsupportedMediaType},
+				"another site":     {adminRequest{site: "cross-site"}, http.StatusForbidden},
+				"a sibling":        {adminRequest{site: "same-site"}, http.StatusForbidden},
+				"another origin":   {adminRequest{origin: "https://evil.example"}, http.StatusForbidden},
+				"no origin at all": {adminRequest{origin: "null"}, http.StatusForbidden},
+				"a form":           {adminRequest{site: "same-origin", contentType: "application/x-www-form-urlencoded"}, http.StatusUnsupportedMediaType},
+				"plain text":       {adminRequest{origin: "https://us.example.com", contentType: "text/plain"}, http.StatusUnsupportedMediaType},
 			} {
-				test.method, test.path, test.session, test.body = r.Method, e.at(r.Path), e.owner, bodyFor(r)
-				if got := o.do(test.ask); got.status != test.want {
+				test.method, test.path, test.session, test.body = r.Method, e.expandPath(r.Path), e.owner, bodyFor(r)
+				if got := o.do(test.adminRequest); got.status != test.want {
 					t.Errorf("%s: status %d, want %d: %s", name, got.status, test.want, got.body)
 				}
 			}
@@ -224,136 +224,136 @@ func TestGuard_forgery(t *testing.T) {
 	}
 }
 
-// TestGuard_foreignIDs walks every route with an id besides the organization's, as an owner in its own organization who names
+// TestAuthz_hidesResourcesOfOtherOrganizations walks every route with an id besides the organization's, as an owner in its own organization who names
 // what another one has.
-func TestGuard_foreignIDs(t *testing.T) {
-	o := newOffice(t)
-	mine, theirs := o.estate("mine"), o.estate("theirs")
-	own := []string{"putSchema", "getSyncRow", "replaySyncRow"} // by names that every organization has for itself
+func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
+	o := newAdminEnv(t)
+	mine, theirs := o.newOrgFixture("mine"), o.newOrgFixture("theirs")
+	skipped := []string{"putSchema", "getSyncRow", "replaySyncRow"} // by names that every organization has for itself
 	for _, r := range apiRoutes() {
-		if !api.Owner.May(r.Least) || strings.Count(r.Path, ":") < 2 || slices.Contains(own, r.ID) {
+		if !api.Owner.AtLeast(r.MinAuthority) || strings.Count(r.Path, ":") < 2 || slices.Contains(skipped, r.ID) {
 			continue
 		}
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
 			o.t = t
-			before := o.shown(theirs)
-			path := strings.Replace(theirs.at(r.Path), string(theirs.id), string(mine.id), 1)
+			before := o.snapshotOrg(theirs)
+			path := strings.Replace(theirs.expandPath(r.Path), string(theirs.id), string(mine.id), 1)
 			if r.ID == api.Do.ExplainUserAccess.ID {
 				path += "?of=member"
 			}
-			if got := o.do(ask{method: r.Method, path: path, session: mine.owner, body: bodyFor(r)}); got.status != http.StatusNotFound {
+			if got := o.do(adminRequest{method: r.Method, path: path, session: mine.owner, body: bodyFor(r)}); got.status != http.StatusNotFound {
 				t.Errorf("status %d: %s", got.status, got.body)
 			}
-			if after := o.shown(theirs); !sameJSON(before, after) {
+			if after := o.snapshotOrg(theirs); !sameJSON(before, after) {
 				t.Errorf("changed %v\nto %v", before, after)
 			}
 		})
 	}
 }
 
-// unchanged returns a check that the ledger has taken no command since, and shows of an estate what it showed.
-func (o *office) unchanged(e *estate) func() {
+// expectUnchanged returns a check that the ledger has taken no command since, and shows of an estate what it showed.
+func (o *adminEnv) expectUnchanged(e *orgFixture) func() {
 	o.t.Helper()
-	seq, before := e.view().Seq(), o.shown(e)
+	seq, before := e.view().Seq(), o.snapshotOrg(e)
 	return func() {
 		o.t.Helper()
 		if now := e.view().Seq(); now != seq {
 			o.t.Errorf("%d commands reached the ledger", now-seq)
 		}
-		if after := o.shown(e); !sameJSON(before, after) {
+		if after := o.snapshotOrg(e); !sameJSON(before, after) {
 			o.t.Errorf("changed %v\nto %v", before, after)
 		}
 	}
 }
 
-// shown is what the operator sees of an estate.
-func (o *office) shown(e *estate) map[string]any {
+// snapshotOrg is what the operator sees of an estate.
+func (o *adminEnv) snapshotOrg(e *orgFixture) map[string]any {
 	o.t.Helper()
 	all := make(map[string]any)
 	for _, list := range []string{
 		"", "/scim-tokens", "/scim-clients", "/schemas", "/users", "/connections", "/connection-requests", "/domains", "/links", "/sessions",
 	} {
-		all[list] = o.must(http.StatusOK, ask{method: "GET", path: e.path + list})
+		all[list] = o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + list})
 	}
 	return all
 }
 
 // What an owner does is done in the owner's name.
-func TestGuard_actors(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	root := o.must(http.StatusOK, ask{method: "GET", path: e.path + "/users?source=root"})["users"].([]any)[0].(map[string]any)["id"].(string)
-	o.must(http.StatusCreated, ask{method: "POST", path: e.path + "/domains", body: `{"name":"one.example"}`, session: e.owner, site: "same-origin"})
-	o.must(http.StatusCreated, ask{method: "POST", path: e.path + "/domains", body: `{"name":"two.example"}`, session: e.breakGlass, origin: "https://us.example.com"})
-	o.must(http.StatusCreated, ask{method: "POST", path: e.path + "/domains", body: `{"name":"three.example"}`})
-	rows := o.must(http.StatusOK, ask{method: "GET", path: e.path + "/audit?page_size=3", session: e.owner})["audit"].([]any)
-	var broke string // the break-glass session
-	for _, session := range o.must(http.StatusOK, ask{method: "GET", path: e.path + "/sessions"})["sessions"].([]any) {
+func TestAuthz_auditLogRecordsCaller(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	root := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users?source=root"})["users"].([]any)[0].(map[string]any)["id"].(string)
+	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"one.example"}`, session: e.owner, site: "same-origin"})
+	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"two.example"}`, session: e.breakGlass, origin: "https://us.example.com"})
+	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"three.example"}`})
+	rows := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/audit?page_size=3", session: e.owner})["audit"].([]any)
+	var breakGlassID string // the break-glass session
+	for _, session := range o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/sessions"})["sessions"].([]any) {
 		if session := session.(map[string]any); session["kind"] == "break_glass" {
-			broke = session["id"].(string)
+			breakGlassID = session["id"].(string)
 		}
 	}
 	var actors []string
 	for _, row := range rows {
 		actors = append(actors, row.(map[string]any)["actor"].(string))
 	}
-	if want := []string{"operator", "break-glass:" + broke, "user:" + root}; !slices.Equal(actors, want) {
+	if want := []string{"operator", "break-glass:" + breakGlassID, "user:" + root}; !slices.Equal(actors, want) {
 		t.Fatalf("actors %v, want %v", actors, want)
 	}
 }
 
 // An owner may change some fields of the organization, a break-glass session none, and nobody a field that is not named.
-func TestGuard_fields(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	mine := map[string]string{
+func TestAuthz_restrictsOrganizationFields(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	ownerFields := map[string]string{
 		"name": `"Acme 2"`, "sign_in": `{"session_idle":600}`, "break_glass": `["a@it.acme.example"]`, "phone": `{"may_change":true}`,
 		"scim_profile": `"strict"`, "scim_paused": `true`, "scim_principal": `"x"`, "scim_token_mode": `"single"`, "delete_policy": `"deactivate"`,
 		"withheld_attributes": `["manager"]`,
 	}
-	others := map[string]string{"domains": `["evil.example"]`, "root": `{"email":"x@evil.example"}`, "scim": `"off"`, "plan": `""`, "suspended": `true`, "reference_id": `"7"`}
+	operatorFields := map[string]string{"domains": `["evil.example"]`, "root": `{"email":"x@evil.example"}`, "scim": `"off"`, "plan": `""`, "suspended": `true`, "reference_id": `"7"`}
 	change := func(session, field, value string) reply {
-		return o.do(ask{method: "PATCH", path: e.path, session: session, body: `{"` + field + `":` + value + `}`})
+		return o.do(adminRequest{method: "PATCH", path: e.path, session: session, body: `{"` + field + `":` + value + `}`})
 	}
 	var doc struct {
 		Components struct {
 			Schemas map[string]struct{ Properties map[string]json.RawMessage }
 		}
 	}
-	if err := json.Unmarshal([]byte(o.do(ask{method: "GET", path: "/api/v1/openapi.json"}).body), &doc); err != nil {
+	if err := json.Unmarshal([]byte(o.do(adminRequest{method: "GET", path: "/api/v1/openapi.json"}).body), &doc); err != nil {
 		t.Fatal(err)
 	}
 	for field := range doc.Components.Schemas["OrganizationChange"].Properties {
-		if mine[field] == "" && others[field] == "" {
+		if ownerFields[field] == "" && operatorFields[field] == "" {
 			t.Errorf("say here who may change %s", field)
 		}
 	}
-	for field, value := range others {
+	for field, value := range operatorFields {
 		for _, session := range []string{e.owner, e.breakGlass} {
 			if got := change(session, field, value); got.status != http.StatusForbidden {
 				t.Errorf("%s: status %d: %s", field, got.status, got.body)
 			}
 		}
 	}
-	for field := range mine { // not even the list that it is on: an hour must not become for ever
-		if got := change(e.breakGlass, field, mine[field]); got.status != http.StatusForbidden {
+	for field := range ownerFields { // not even the list that it is on: an hour must not become for ever
+		if got := change(e.breakGlass, field, ownerFields[field]); got.status != http.StatusForbidden {
 			t.Errorf("break-glass, %s: status %d: %s", field, got.status, got.body)
 		}
 	}
-	for field, value := range mine {
+	for field, value := range ownerFields {
 		if got := change(e.owner, field, value); got.status != http.StatusOK {
 			t.Errorf("owner, %s: status %d: %s", field, got.status, got.body)
 		}
 	}
-	if got := o.do(ask{method: "GET", path: e.path, session: e.breakGlass}); got.status != http.StatusUnauthorized {
+	if got := o.do(adminRequest{method: "GET", path: e.path, session: e.breakGlass}); got.status != http.StatusUnauthorized {
 		t.Errorf("an address that was taken off the list: status %d", got.status)
 	}
-	got := o.must(http.StatusOK, ask{method: "GET", path: e.path, session: e.owner})
+	got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path, session: e.owner})
 	if got["name"] != "Acme 2" || !sameJSON(got["sign_in"], map[string]any{"session_lifetime": 43200, "session_idle": 600, "require_sso": false}) {
 		t.Fatalf("changed to %v", got)
 	}
-	o.must(http.StatusOK, ask{method: "PATCH", path: e.path, body: `{"root":{"email":"new@acme.example"}}`})
-	if got := o.do(ask{method: "GET", path: e.path, session: e.owner}); got.status != http.StatusUnauthorized {
+	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"root":{"email":"new@acme.example"}}`})
+	if got := o.do(adminRequest{method: "GET", path: e.path, session: e.owner}); got.status != http.StatusUnauthorized {
 		t.Fatalf("the former root user is answered %d", got.status)
 	}
 }

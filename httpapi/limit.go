@@ -11,27 +11,27 @@ import (
 	"domicile/internal/api"
 )
 
-func tooMany(wait time.Duration, detail string) error {
-	return &refusal{
+func rateLimitError(wait time.Duration, detail string) error {
+	return &httpError{
 		status: http.StatusTooManyRequests, title: http.StatusText(http.StatusTooManyRequests), retryAfter: wait, detail: detail,
 	}
 }
 
-// throttled is a handler that only so many requests from one place reach.
-func (a *server) throttled(t *limit.Throttle, next handler) handler {
+// withThrottle is a handler that only so many requests from one place reach.
+func (a *server) withThrottle(t *limit.Throttle, next handler) handler {
 	return func(c *gin.Context) error {
 		if wait := a.Limiter.Charge(c.ClientIP(), t); wait > 0 {
-			return tooMany(wait, "too many attempts came from your network; wait a little and try again")
+			return rateLimitError(wait, "too many attempts came from your network; wait a little and try again")
 		}
 		return next(c)
 	}
 }
 
-// sparing is a handler that an organization's owner reaches only so often. The operator always does.
-func (a *server) sparing(next openapi.Handler) openapi.Handler {
+// withOutboundLimit is a handler that an organization's owner reaches only so often. The operator always does.
+func (a *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
 	return func(c *gin.Context) error {
-		if openapi.CallerOf(c).Authority != api.Operator {
-			if err := a.spare(c.Param("id")); err != nil {
+		if openapi.MustCaller(c).Authority != api.Operator {
+			if err := a.checkOutboundLimit(c.Param("id")); err != nil {
 				return err
 			}
 		}
@@ -39,10 +39,10 @@ func (a *server) sparing(next openapi.Handler) openapi.Handler {
 	}
 }
 
-// spare refuses an organization that has others asked too often.
-func (a *server) spare(organization string) error {
-	if wait := a.Limiter.Spare(organization); wait > 0 {
-		return tooMany(wait, "identity providers and DNS are asked only so often; wait a little and try again")
+// checkOutboundLimit refuses an organization that has others asked too often.
+func (a *server) checkOutboundLimit(organization string) error {
+	if wait := a.Limiter.ChargeOutgoing(organization); wait > 0 {
+		return rateLimitError(wait, "identity providers and DNS are asked only so often; wait a little and try again")
 	}
 	return nil
 }

@@ -10,53 +10,53 @@ import (
 	"time"
 )
 
-// limitedOffice is an office that counts how often somebody asks, while its clock stands still.
-func limitedOffice(t *testing.T) *office {
-	o := newOffice(t)
+// newRateLimitedEnv is an office that counts how often somebody asks, while its clock stands still.
+func newRateLimitedEnv(t *testing.T) *adminEnv {
+	o := newAdminEnv(t)
 	o.ledger.Stop(time.Now())
-	o.limited = true
-	o.renew(1)
+	o.rateLimited = true
+	o.replaceNodes(1)
 	return o
 }
 
 // An organization that asks too often gets a SCIM error with a whole number of seconds, and its neighbour is served.
-func TestSCIM_limits(t *testing.T) {
-	o := limitedOffice(t)
-	version := o.must(http.StatusOK, ask{method: "GET", path: "/api/v1/settings"})["version"].(float64)
-	o.must(http.StatusOK, ask{method: "PUT", path: "/api/v1/settings",
+func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
+	o := newRateLimitedEnv(t)
+	version := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/settings"})["version"].(float64)
+	o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: "/api/v1/settings",
 		body: `{"request_rate":3,"version":` + strconv.Itoa(int(version)) + `}`})
 	base := map[string]string{}
 	token := map[string]string{}
 	for _, slug := range []string{"noisy", "quiet"} {
-		path := o.organization(slug)
-		made := o.must(http.StatusCreated, ask{method: "POST", path: path + "/scim-tokens", body: `{"name":"idp"}`})
-		base[slug], token[slug] = "/scim/v2/"+path[strings.LastIndex(path, "/")+1:], "Bearer "+made["token"].(string)
+		path := o.createOrganization(slug)
+		created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"idp"}`})
+		base[slug], token[slug] = "/scim/v2/"+path[strings.LastIndex(path, "/")+1:], "Bearer "+created["token"].(string)
 	}
 	get := func(slug, path string) reply {
-		return o.do(ask{method: "GET", path: base[slug] + path, token: token[slug]})
+		return o.do(adminRequest{method: "GET", path: base[slug] + path, token: token[slug]})
 	}
 	for range 6 {
 		if got := get("noisy", "/Users"); got.status != http.StatusOK {
 			t.Fatalf("within the burst: %d %s", got.status, got.body)
 		}
 	}
-	began := time.Now()
-	var wait sync.WaitGroup
+	start := time.Now()
+	var wg sync.WaitGroup
 	for _, path := range []string{"/Users", "/Groups", "/Schemas", "/Users/x"} {
-		wait.Go(func() { checkLimited(t, path, get("noisy", path)) })
+		wg.Go(func() { checkLimited(t, path, get("noisy", path)) })
 	}
-	wait.Wait()
-	if took := time.Since(began); took < 900*time.Millisecond {
+	wg.Wait()
+	if took := time.Since(start); took < 900*time.Millisecond {
 		t.Errorf("refused after %v, want a second: a client that does not wait must not spin", took)
 	}
 	if got := get("quiet", "/Users"); got.status != http.StatusOK {
 		t.Errorf("the neighbour: %d %s", got.status, got.body)
 	}
-	if got := o.do(ask{method: "GET", path: base["noisy"] + "/Users", token: "Bearer wrong"}); got.status != http.StatusUnauthorized {
+	if got := o.do(adminRequest{method: "GET", path: base["noisy"] + "/Users", token: "Bearer wrong"}); got.status != http.StatusUnauthorized {
 		t.Errorf("an outsider: %d, want 401: limits are told to who may ask", got.status)
 	}
 	for range 10 { // unknown people use nothing up
-		o.do(ask{method: "GET", path: base["quiet"] + "/Users", token: "Bearer wrong"})
+		o.do(adminRequest{method: "GET", path: base["quiet"] + "/Users", token: "Bearer wrong"})
 	}
 	for range 5 {
 		if got := get("quiet", "/Users"); got.status != http.StatusOK {
@@ -87,20 +87,20 @@ func checkLimited(t *testing.T, path string, got reply) {
 }
 
 // An owner lets the region ask other hosts only so often, in all ways together; the operator and other organizations go on.
-func TestAPI_outgoing(t *testing.T) {
-	o := limitedOffice(t)
-	mine, other := o.estate("mine"), o.estate("other")
-	check := func(e *estate) ask {
-		return ask{method: "GET", path: e.path + "/connection-requests/" + e.names["request"] + "/discovery", session: e.owner, site: "same-origin"}
+func TestAPI_limitsOutboundRequests(t *testing.T) {
+	o := newRateLimitedEnv(t)
+	mine, other := o.newOrgFixture("mine"), o.newOrgFixture("other")
+	check := func(e *orgFixture) adminRequest {
+		return adminRequest{method: "GET", path: e.path + "/connection-requests/" + e.params["request"] + "/discovery", session: e.owner, site: "same-origin"}
 	}
 	for range 30 {
-		o.must(http.StatusOK, check(mine))
+		o.mustDo(http.StatusOK, check(mine))
 	}
 	body := `{"issuer":"https://idp.example","client_id":"x","client_secret":"y"}`
-	for _, a := range []ask{
+	for _, a := range []adminRequest{
 		check(mine),
 		{method: "POST", path: mine.path + "/connection-requests", session: mine.breakGlass, site: "same-origin", body: body},
-		{method: "POST", path: mine.path + "/domains/" + mine.names["name"] + "/verify", session: mine.owner, site: "same-origin", body: `{}`},
+		{method: "POST", path: mine.path + "/domains/" + mine.params["name"] + "/verify", session: mine.owner, site: "same-origin", body: `{}`},
 	} {
 		if got := o.do(a); got.status != http.StatusTooManyRequests || got.header.Get("Retry-After") != "2" {
 			t.Errorf("%s %s: %d, Retry-After %q\n%s", a.method, a.path, got.status, got.header.Get("Retry-After"), got.body)
@@ -108,6 +108,6 @@ func TestAPI_outgoing(t *testing.T) {
 	}
 	asOperator := check(mine)
 	asOperator.session = ""
-	o.must(http.StatusOK, asOperator)
-	o.must(http.StatusOK, check(other))
+	o.mustDo(http.StatusOK, asOperator)
+	o.mustDo(http.StatusOK, check(other))
 }

@@ -10,52 +10,52 @@ import (
 	"domicile/internal/ui"
 )
 
-// visitCookie names the cookie of a browser that a link opened.
-func (a *server) visitCookie() string { return a.cookieName("domicile_visit") }
+// linkCookieName names the cookie of a browser that a link opened.
+func (a *server) linkCookieName() string { return a.cookieName("domicile_visit") }
 
-// askLink answers GET /enter/:secret, where links lead. A guest comes in at once. What opens the console works once, and programs follow
+// getLink answers GET /enter/:secret, where links lead. A guest comes in at once. What opens the console works once, and programs follow
 // links too, those that scan mails and those that show previews: it waits for a button.
-func (a *server) askLink(c *gin.Context) error {
+func (a *server) getLink(c *gin.Context) error {
 	link, err := a.Console.FindLink(c.Request.Context(), c.Param("secret"))
 	switch {
 	case err != nil:
-		return a.refuseLink(c, err)
+		return a.renderLinkError(c, err)
 	case !link.Once && c.Request.Method == http.MethodGet:
-		return a.follow(c)
+		return a.redeemLink(c)
 	}
-	return a.show(c, http.StatusOK, ui.Message{
+	return a.render(c, http.StatusOK, ui.Message{
 		Frame: a.frame("Open the console"), Tone: ui.ToneCalm, Heading: "Open the console in this browser",
 		Text:   "This browser will then have the operator’s rights for 12 hours.",
 		Advice: "The link works once. If you did not request it, close this page.", Action: "Open the console", Send: c.Request.URL.EscapedPath(),
 	})
 }
 
-// followLink answers POST /enter/:secret.
-func (a *server) followLink(c *gin.Context) error {
-	if _, answered, err := a.form(c); answered {
+// postLink answers POST /enter/:secret.
+func (a *server) postLink(c *gin.Context) error {
+	if _, handled, err := a.parseForm(c); handled {
 		return err
 	}
-	return a.follow(c)
+	return a.redeemLink(c)
 }
 
-func (a *server) follow(c *gin.Context) error {
-	link, cookie, life, err := a.Console.Enter(c.Request.Context(), c.Param("secret"))
+func (a *server) redeemLink(c *gin.Context) error {
+	link, cookie, lifetime, err := a.Console.RedeemLink(c.Request.Context(), c.Param("secret"))
 	if err != nil {
-		return a.refuseLink(c, err)
+		return a.renderLinkError(c, err)
 	}
-	a.setCookie(c, a.visitCookie(), cookie, life)
+	a.setCookie(c, a.linkCookieName(), cookie, lifetime)
 	if link.Organization == "" {
 		return redirect(c, pages.Root(""))
 	}
-	return redirect(c, pages.Home(pages.OfOrganization, link.Visitor, link.Organization))
+	return redirect(c, pages.Home(pages.OrganizationPages, link.Caller, link.Organization))
 }
 
-// refuseLink says why a link does not open anything.
-func (a *server) refuseLink(c *gin.Context, err error) error {
+// renderLinkError says why a link does not open anything.
+func (a *server) renderLinkError(c *gin.Context, err error) error {
 	if kind := directory.KindOf(err); kind != directory.KindUnauthenticated && kind != directory.KindReplayed && kind != directory.KindNotFound {
-		return a.unavailable(c, c.Request.Method == http.MethodGet)
+		return a.renderUnavailable(c, c.Request.Method == http.MethodGet)
 	}
-	return a.show(c, http.StatusNotFound, ui.Message{
+	return a.render(c, http.StatusNotFound, ui.Message{
 		Frame: a.frame("Link expired"), Tone: ui.ToneTrouble, Heading: "This link is no longer valid",
 		Text: "It was already used, has expired, or was revoked.", Advice: "Ask the sender for a new one.",
 	})

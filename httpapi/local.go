@@ -17,23 +17,23 @@ import (
 	"domicile/oidc/local"
 )
 
-// entrance is one of the two pages for people who sign in without an identity provider. Both have the same engine behind
+// localSignInPage is one of the two pages for people who sign in without an identity provider. Both have the same engine behind
 // them; nothing links to the one for emergencies.
-type entrance struct {
+type localSignInPage struct {
 	path      string
 	title     string
 	emergency bool
 }
 
 var (
-	entranceInvited   = &entrance{path: pathLocal, title: "Sign in"}
-	entranceEmergency = &entrance{path: local.EmergencyPath, title: "Emergency sign-in", emergency: true}
+	invitedSignIn    = &localSignInPage{path: pathLocal, title: "Sign in"}
+	breakGlassSignIn = &localSignInPage{path: local.EmergencyPath, title: "Emergency sign-in", emergency: true}
 )
 
-func (e *entrance) code() string { return e.path + "/code" }
+func (e *localSignInPage) codePath() string { return e.path + "/code" }
 
-// localLink leads from the sign-in page to the one for people without an identity provider; empty where there is none.
-func (a *server) localLink(slug, returnTo string) string {
+// localSignInURL leads from the sign-in page to the one for people without an identity provider; empty where there is none.
+func (a *server) localSignInURL(slug, returnTo string) string {
 	if a.Local == nil {
 		return ""
 	}
@@ -49,183 +49,183 @@ func (a *server) localLink(slug, returnTo string) string {
 	return pathLocal + "?" + query.Encode()
 }
 
-// enterLocal answers GET /login/local and GET /login/emergency.
-func (a *server) enterLocal(e *entrance) handler {
+// localSignInHandler answers GET /login/local and GET /login/emergency.
+func (a *server) localSignInHandler(e *localSignInPage) handler {
 	return func(c *gin.Context) error {
-		return a.showEntrance(c, e, http.StatusOK, c.Request.URL.Query().Get, "")
+		return a.renderLocalSignIn(c, e, http.StatusOK, c.Request.URL.Query().Get, "")
 	}
 }
 
-// showEntrance asks for a passkey and for what else there is. What the person or a link said already is kept.
-func (a *server) showEntrance(c *gin.Context, e *entrance, status int, said func(string) string, notice string) error {
+// renderLocalSignIn asks for a passkey and for what else there is. What the person or a link said already is kept.
+func (a *server) renderLocalSignIn(c *gin.Context, e *localSignInPage, status int, formValue func(string) string, notice string) error {
 	page := ui.LocalSignIn{Frame: a.frame(e.title), Action: e.path, Emergency: e.emergency, Notice: notice}
-	if hint := said(fieldHint); directory.EmailDomain(hint) != "" {
-		page.Email = directory.Cut(hint, maxTyped)
+	if hint := formValue(fieldHint); directory.EmailDomain(hint) != "" {
+		page.Email = directory.Truncate(hint, maxInputLength)
 	}
 	if notice != "" { // what was typed is there to be mended
-		page.Email = directory.Cut(said("email"), maxTyped)
+		page.Email = directory.Truncate(formValue("email"), maxInputLength)
 	}
-	if slug := said("organization"); directory.ValidateSlug(slug) == nil {
+	if slug := formValue("organization"); directory.ValidateSlug(slug) == nil {
 		page.Organization = slug
 	}
-	if target := oidc.ReturnTo(said("return_to")); target != "/" {
+	if target := oidc.SanitizeReturnTo(formValue("return_to")); target != "/" {
 		page.ReturnTo = target
 	}
-	page.Back, page.Self = toward(pathLogin, page.ReturnTo), a.inBrand(c, toward(e.path, page.ReturnTo))
-	if own := a.inBrand(c, page.Back); !strings.HasPrefix(own, pathLocal+"?") { // the organization has a provider
-		page.Back = own
+	page.Back, page.Self = withReturnTo(pathLogin, page.ReturnTo), a.brandedLink(c, withReturnTo(e.path, page.ReturnTo))
+	if link := a.brandedLink(c, page.Back); !strings.HasPrefix(link, pathLocal+"?") { // the organization has a provider
+		page.Back = link
 	}
-	prompt, err := a.Local.AskPasskey(c.Request.Context())
+	prompt, err := a.Local.BeginPasskeySignIn(c.Request.Context())
 	if err != nil {
-		return a.refuseLocal(c, err, e.path, page.ReturnTo)
+		return a.renderLocalRefusal(c, err, e.path, page.ReturnTo)
 	}
-	page.Options = a.prompted(c, prompt)
-	return a.show(c, status, page)
+	page.Options = a.startPasskeyPrompt(c, prompt)
+	return a.render(c, status, page)
 }
 
-// prompted leaves the challenge of a prompt with the browser and returns the options for its page.
-func (a *server) prompted(c *gin.Context, prompt local.Prompt) string {
+// startPasskeyPrompt leaves the challenge of a prompt with the browser and returns the options for its page.
+func (a *server) startPasskeyPrompt(c *gin.Context, prompt local.Prompt) string {
 	if len(prompt.Options) > 0 {
 		a.setCookie(c, prompt.Cookie.Name, prompt.Cookie.Value, prompt.Cookie.MaxAge)
 	}
 	return string(prompt.Options)
 }
 
-// form reads a form that one of our own pages sent; without one it has answered.
-func (a *server) form(c *gin.Context) (said func(string) string, answered bool, err error) {
-	if !a.sameOrigin(c.Request) {
-		return nil, true, a.refuseForm(c)
+// parseForm reads a form that one of our own pages sent; without one it has answered.
+func (a *server) parseForm(c *gin.Context) (formValue func(string) string, handled bool, err error) {
+	if !a.isSameOrigin(c.Request) {
+		return nil, true, a.rejectCrossOriginForm(c)
 	}
 	if err := c.Request.ParseForm(); err != nil {
-		return nil, true, formFault(err)
+		return nil, true, bodyReadError(err)
 	}
 	return c.Request.PostForm.Get, false, nil
 }
 
-func (a *server) visitOf(c *gin.Context) local.Visit {
-	return local.Visit{
-		Cookies: c.Request.Cookies(), Agent: oidc.AgentOf(c.Request.UserAgent()), Address: c.ClientIP(), Language: a.language(c),
+func (a *server) clientInfo(c *gin.Context) local.Browser {
+	return local.Browser{
+		Cookies: c.Request.Cookies(), Agent: oidc.BrowserFamily(c.Request.UserAgent()), Address: c.ClientIP(), Language: a.language(c),
 	}
 }
 
 // signInWithPasskey answers POST …/passkey.
-func (a *server) signInWithPasskey(e *entrance) handler {
+func (a *server) signInWithPasskey(e *localSignInPage) handler {
 	return func(c *gin.Context) error {
-		said, answered, err := a.form(c)
-		if answered {
+		formValue, handled, err := a.parseForm(c)
+		if handled {
 			return err
 		}
-		step, err := a.Local.CheckPasskey(c.Request.Context(), a.visitOf(c), []byte(said("response")))
+		step, err := a.Local.CheckPasskey(c.Request.Context(), a.clientInfo(c), []byte(formValue("response")))
 		if err != nil {
-			return a.refuseLocal(c, err, e.path, said("return_to"))
+			return a.renderLocalRefusal(c, err, e.path, formValue("return_to"))
 		}
-		a.dropCookie(c, step.Drop)
+		a.deleteCookie(c, step.ClearCookie)
 		if step.SignedIn != nil {
-			return a.enter(c, *step.SignedIn, said("return_to"))
+			return a.finishLocalSignIn(c, *step.SignedIn, formValue("return_to"))
 		}
-		return a.askCode(c, e, step.Code, said("return_to"))
+		return a.redirectToCodePage(c, e, step.Code, formValue("return_to"))
 	}
 }
 
-// signInWithRecovery answers POST /login/emergency/recovery.
-func (a *server) signInWithRecovery(c *gin.Context) error {
-	return a.firstStep(c, entranceEmergency, noticeRecovery, func(said func(string) string) (local.Cookie, error) {
+// signInWithRecoveryCode answers POST /login/emergency/recovery.
+func (a *server) signInWithRecoveryCode(c *gin.Context) error {
+	return a.handleFirstStep(c, breakGlassSignIn, noticeRecovery, func(formValue func(string) string) (local.Cookie, error) {
 		return a.Local.CheckRecovery(c.Request.Context(), local.RecoveryRequest{
-			Email: typedAddress(said("email")), Code: said("recovery"), Visit: a.visitOf(c),
+			Email: normalizeEmail(formValue("email")), Code: formValue("recovery"), Browser: a.clientInfo(c),
 		})
 	})
 }
 
-// signInWithMail answers POST /login/local/mail.
-func (a *server) signInWithMail(c *gin.Context) error {
+// signInWithEmail answers POST /login/local/mail.
+func (a *server) signInWithEmail(c *gin.Context) error {
 	network, site := limit.Networks(c.ClientIP())
-	return a.firstStep(c, entranceInvited, noticeMail, func(said func(string) string) (local.Cookie, error) {
-		return a.Local.MailCode(c.Request.Context(), local.MailRequest{
-			Email: typedAddress(said("email")), Organization: a.typedOrganization(c, said("organization"), true),
-			Place: cmp.Or(site, network), Visit: a.visitOf(c),
+	return a.handleFirstStep(c, invitedSignIn, noticeEmail, func(formValue func(string) string) (local.Cookie, error) {
+		return a.Local.RequestEmailCode(c.Request.Context(), local.EmailCodeRequest{
+			Email: normalizeEmail(formValue("email")), Organization: a.resolveSlug(c, formValue("organization"), true),
+			Network: cmp.Or(site, network), Browser: a.clientInfo(c),
 		})
 	})
 }
 
-// firstStep takes a form that is answered with the question for a mailed code, whatever was in it.
-func (a *server) firstStep(c *gin.Context, e *entrance, notice string, take func(said func(string) string) (local.Cookie, error)) error {
-	said, answered, err := a.form(c)
-	if answered {
+// handleFirstStep takes a form that is answered with the question for a mailed code, whatever was in it.
+func (a *server) handleFirstStep(c *gin.Context, e *localSignInPage, notice string, submit func(formValue func(string) string) (local.Cookie, error)) error {
+	formValue, handled, err := a.parseForm(c)
+	if handled {
 		return err
 	}
-	cookie, err := take(said)
+	cookie, err := submit(formValue)
 	switch {
-	case classOf(err) == local.ClassForm:
-		return a.showEntrance(c, e, http.StatusBadRequest, said, notice)
+	case localRefusalClass(err) == local.ClassForm:
+		return a.renderLocalSignIn(c, e, http.StatusBadRequest, formValue, notice)
 	case err != nil:
-		return a.refuseLocal(c, err, e.path, said("return_to"))
+		return a.renderLocalRefusal(c, err, e.path, formValue("return_to"))
 	}
-	return a.askCode(c, e, cookie, said("return_to"))
+	return a.redirectToCodePage(c, e, cookie, formValue("return_to"))
 }
 
-// askCode goes on to the page that asks for the mailed code.
-func (a *server) askCode(c *gin.Context, e *entrance, cookie local.Cookie, returnTo string) error {
+// redirectToCodePage goes on to the page that asks for the mailed code.
+func (a *server) redirectToCodePage(c *gin.Context, e *localSignInPage, cookie local.Cookie, returnTo string) error {
 	a.setCookie(c, cookie.Name, cookie.Value, cookie.MaxAge)
-	a.keepBrand(c)
-	return redirect(c, toward(e.code(), returnTo))
+	a.saveBrand(c)
+	return redirect(c, withReturnTo(e.codePath(), returnTo))
 }
 
-// toward returns the address of a page of ours from which the way goes on to returnTo.
-func toward(page, returnTo string) string {
-	return page + harmless(url.Values{"return_to": {returnTo}})
+// withReturnTo returns the address of a page of ours from which the way goes on to returnTo.
+func withReturnTo(page, returnTo string) string {
+	return page + safeQuery(url.Values{"return_to": {returnTo}})
 }
 
-// enterCode answers GET …/code.
-func (a *server) enterCode(e *entrance) handler {
-	return func(c *gin.Context) error { return a.showCode(c, e, http.StatusOK, c.Query("return_to"), "") }
+// codePageHandler answers GET …/code.
+func (a *server) codePageHandler(e *localSignInPage) handler {
+	return func(c *gin.Context) error { return a.renderCodePage(c, e, http.StatusOK, c.Query("return_to"), "") }
 }
 
-func (a *server) showCode(c *gin.Context, e *entrance, status int, returnTo, notice string) error {
-	a.keptBrand(c)
+func (a *server) renderCodePage(c *gin.Context, e *localSignInPage, status int, returnTo, notice string) error {
+	a.restoreBrand(c)
 	page := ui.MailedCode{
-		Frame: a.frame(e.title), Action: e.code(), ReturnTo: oidc.ReturnTo(returnTo), Back: a.inBrand(c, toward(e.path, returnTo)), Notice: notice,
+		Frame: a.frame(e.title), Action: e.codePath(), ReturnTo: oidc.SanitizeReturnTo(returnTo), Back: a.brandedLink(c, withReturnTo(e.path, returnTo)), Notice: notice,
 	}
-	page.Self = toward(e.code(), returnTo)
-	return a.show(c, status, page)
+	page.Self = withReturnTo(e.codePath(), returnTo)
+	return a.render(c, status, page)
 }
 
 // signInWithCode answers POST …/code.
-func (a *server) signInWithCode(e *entrance) handler {
+func (a *server) signInWithCode(e *localSignInPage) handler {
 	return func(c *gin.Context) error {
-		said, answered, err := a.form(c)
-		if answered {
+		formValue, handled, err := a.parseForm(c)
+		if handled {
 			return err
 		}
-		a.keptBrand(c)
-		done, err := a.Local.CheckCode(c.Request.Context(), a.visitOf(c), said("code"))
-		switch class := classOf(err); {
-		case class == local.ClassForm, class == local.ClassWrong:
-			return a.showCode(c, e, http.StatusBadRequest, said("return_to"), noticeCode)
+		a.restoreBrand(c)
+		done, err := a.Local.CheckCode(c.Request.Context(), a.clientInfo(c), formValue("code"))
+		switch class := localRefusalClass(err); {
+		case class == local.ClassForm, class == local.ClassWrongCode:
+			return a.renderCodePage(c, e, http.StatusBadRequest, formValue("return_to"), noticeCode)
 		case err != nil:
-			return a.refuseLocal(c, err, e.path, said("return_to"))
+			return a.renderLocalRefusal(c, err, e.path, formValue("return_to"))
 		}
-		return a.enter(c, done, said("return_to"))
+		return a.finishLocalSignIn(c, done, formValue("return_to"))
 	}
 }
 
-// enter gives the browser its session, in place of what it had before, and sends it on. An emergency session opens no application:
+// finishLocalSignIn gives the browser its session, in place of what it had before, and sends it on. An emergency session opens no application:
 // it stays here, where it has something to mend.
-func (a *server) enter(c *gin.Context, done local.SignedIn, returnTo string) error {
-	if before := a.sessionToken(c.Request); before != "" {
-		_ = a.SignIn.Close(c.Request.Context(), before) // the browser loses it; if this fails it ends by its age
+func (a *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, returnTo string) error {
+	if oldToken := a.sessionToken(c.Request); oldToken != "" {
+		_ = a.SignIn.Close(c.Request.Context(), oldToken) // the browser loses it; if this fails it ends by its age
 	}
-	a.dropCookies(c, done.Drop, a.SignIn.HintCookie(), a.visitCookie())
+	a.deleteCookiesIfSet(c, done.ClearCookie, a.SignIn.HintCookie(), a.linkCookieName())
 	telemetry.EventFrom(c.Request.Context()).SetOrganization(string(done.Organization))
 	a.setCookie(c, a.SignIn.SessionCookie(), done.Token.Reveal(), done.MaxAge)
 	a.setCookie(c, a.cookieName(regionCookie), a.Region.ID, regionMaxAge)
-	if done.Emergency {
+	if done.BreakGlass {
 		return redirect(c, "/")
 	}
-	return a.arrive(c, returnTo)
+	return a.redirectAfterSignIn(c, returnTo)
 }
 
-// classOf returns the class of a refusal; ClassInternal, the zero value, for no error and for any other.
-func classOf(err error) local.Class {
+// localRefusalClass returns the class of a refusal; ClassInternal, the zero value, for no error and for any other.
+func localRefusalClass(err error) local.Class {
 	if refusal, ok := errors.AsType[*local.Refusal](err); ok {
 		return refusal.Reason.Class()
 	}

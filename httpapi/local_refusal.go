@@ -17,37 +17,37 @@ const (
 	noticeNotHere             = "The application asks for an organization that is not in this region. Choose another region, or sign in with your e-mail address."
 	noticeUnknownOrganization = "We could not find exactly one organization with this name and single sign-on in this region. Check the name, use your e-mail address instead, or choose another region."
 
-	retryPage = "5" // seconds until a page that could not be served asks again
+	pageRetrySeconds = "5" // seconds until a page that could not be served asks again
 
 	noticeRecovery = "Enter an e-mail address and a recovery code. A recovery code has 20 letters and digits in four groups."
-	noticeMail     = "Enter a valid e-mail address and organization."
+	noticeEmail    = "Enter a valid e-mail address and organization."
 	noticeCode     = "This code is wrong. Check the latest mail, and enter all eight digits. After five attempts a code becomes invalid: start again to get a new one."
 	noticePasskey  = "The passkey was not added. Try again, or use another passkey."
 	noticeFull     = "The passkey was not added, because you have reached the maximum number. Remove one first."
 )
 
-// refuseLocal shows why nobody was signed in, or why nothing was changed: a fixed text by class of reason, and a reference.
+// renderLocalRefusal shows why nobody was signed in, or why nothing was changed: a fixed text by class of reason, and a reference.
 // back is where to start again, on the way to returnTo.
-func (a *server) refuseLocal(c *gin.Context, err error, back, returnTo string) error {
+func (a *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo string) error {
 	refusal, ok := errors.AsType[*local.Refusal](err)
 	if !ok {
 		return err
 	}
 	telemetry.EventFrom(c.Request.Context()).SetError(string(refusal.Reason))
-	if refusal.Reason == local.ReasonReplayed && a.signedIn(c) { // a second click, or Back
-		return redirect(c, oidc.ReturnTo(returnTo))
+	if refusal.Reason == local.ReasonReplayed && a.isSignedIn(c) { // a second click, or Back
+		return redirect(c, oidc.SanitizeReturnTo(returnTo))
 	}
-	said := refusals.OfLocal(refusal)
+	response := refusals.LocalPage(refusal)
 	if refusal.Reason == local.ReasonChallengeMissing && len(c.Request.Cookies()) == 0 {
-		said = refusals.NoCookies()
+		response = refusals.NoCookiesPage()
 	}
-	page := said.Message
+	page := response.Message
 	page.Frame, page.Reference = a.frame(page.Heading), refusal.Reference
 	if page.Action != "" && page.Link == "" {
-		page.Link = a.inBrand(c, toward(back, returnTo))
+		page.Link = a.brandedLink(c, withReturnTo(back, returnTo))
 	}
-	if said.Status == http.StatusServiceUnavailable {
-		c.Writer.Header().Set("Retry-After", retryPage)
+	if response.Status == http.StatusServiceUnavailable {
+		c.Writer.Header().Set("Retry-After", pageRetrySeconds)
 	}
-	return a.show(c, said.Status, page)
+	return a.render(c, response.Status, page)
 }

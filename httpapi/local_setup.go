@@ -13,99 +13,101 @@ import (
 	"domicile/oidc/local"
 )
 
-// setUp answers GET /login/setup/:token: the page of a setup link.
-func (a *server) setUp(c *gin.Context) error { return a.showSetUp(c, http.StatusOK, "") }
+// getEnrollmentPage answers GET /login/setup/:token: the page of a setup link.
+func (a *server) getEnrollmentPage(c *gin.Context) error {
+	return a.renderEnrollmentPage(c, http.StatusOK, "")
+}
 
-func (a *server) showSetUp(c *gin.Context, status int, notice string) error {
+func (a *server) renderEnrollmentPage(c *gin.Context, status int, notice string) error {
 	token := c.Param("token")
-	at, err := a.Local.Setup(c.Request.Context(), token)
+	setup, err := a.Local.BeginEnrollment(c.Request.Context(), token)
 	if err != nil {
-		return a.refuseLocal(c, err, c.Request.URL.Path, "")
+		return a.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
-	return a.show(c, status, ui.SetUp{
-		Frame: a.frame("Set up your sign-in"), Action: local.SetupPath + token, Organization: at.Organization, Email: at.Email,
-		Options: a.prompted(c, at.Prompt), Passkeys: at.Passkeys, Codes: at.Codes, Mail: at.Mail, Notice: notice,
+	return a.render(c, status, ui.SetUp{
+		Frame: a.frame("Set up your sign-in"), Action: local.EnrollmentPath + token, Organization: setup.Organization, Email: setup.Email,
+		Options: a.startPasskeyPrompt(c, setup.Prompt), Passkeys: setup.Passkeys, Codes: setup.CanHaveCodes, Mail: setup.AllowsEmailCode, Notice: notice,
 	})
 }
 
-// setUpPasskey answers POST /login/setup/:token/passkey.
-func (a *server) setUpPasskey(c *gin.Context) error {
-	said, answered, err := a.form(c)
-	if answered {
+// enrollPasskey answers POST /login/setup/:token/passkey.
+func (a *server) enrollPasskey(c *gin.Context) error {
+	formValue, handled, err := a.parseForm(c)
+	if handled {
 		return err
 	}
-	made, err := a.Local.SetupPasskey(c.Request.Context(), c.Param("token"), a.visitOf(c), newPasskey(said))
+	enrolled, err := a.Local.EnrollPasskey(c.Request.Context(), c.Param("token"), a.clientInfo(c), passkeyFromForm(formValue))
 	switch {
-	case retriable(err):
-		return a.showSetUp(c, http.StatusBadRequest, noticeNotAdded(err))
+	case canRetryPasskey(err):
+		return a.renderEnrollmentPage(c, http.StatusBadRequest, passkeyErrorNotice(err))
 	case err != nil:
-		return a.refuseLocal(c, err, local.SetupPath+c.Param("token"), "")
+		return a.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}
-	return a.showMade(c, made, pathLocal)
+	return a.renderEnrollmentResult(c, enrolled, pathLocal)
 }
 
-// setUpCodes answers POST /login/setup/:token/codes.
-func (a *server) setUpCodes(c *gin.Context) error {
-	if _, answered, err := a.form(c); answered {
+// enrollRecoveryCodes answers POST /login/setup/:token/codes.
+func (a *server) enrollRecoveryCodes(c *gin.Context) error {
+	if _, handled, err := a.parseForm(c); handled {
 		return err
 	}
-	made, err := a.Local.SetupCodes(c.Request.Context(), c.Param("token"))
+	enrolled, err := a.Local.EnrollRecoveryCodes(c.Request.Context(), c.Param("token"))
 	if err != nil {
-		return a.refuseLocal(c, err, local.SetupPath+c.Param("token"), "")
+		return a.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}
-	return a.showMade(c, made, entranceEmergency.path)
+	return a.renderEnrollmentResult(c, enrolled, breakGlassSignIn.path)
 }
 
-// setUpMail answers POST /login/setup/:token/mail: an invited person goes on with a code.
-func (a *server) setUpMail(c *gin.Context) error {
-	if _, answered, err := a.form(c); answered {
+// enrollWithEmailCode answers POST /login/setup/:token/mail: an invited person goes on with a code.
+func (a *server) enrollWithEmailCode(c *gin.Context) error {
+	if _, handled, err := a.parseForm(c); handled {
 		return err
 	}
 	network, site := limit.Networks(c.ClientIP())
-	cookie, err := a.Local.SetupMail(c.Request.Context(), c.Param("token"), cmp.Or(site, network), a.visitOf(c))
+	cookie, err := a.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network), a.clientInfo(c))
 	if err != nil {
-		return a.refuseLocal(c, err, local.SetupPath+c.Param("token"), "")
+		return a.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}
-	return a.askCode(c, entranceInvited, cookie, "")
+	return a.redirectToCodePage(c, invitedSignIn, cookie, "")
 }
 
-func newPasskey(said func(string) string) local.NewPasskey {
-	return local.NewPasskey{Response: []byte(said("response")), Name: said("name")}
+func passkeyFromForm(formValue func(string) string) local.Registration {
+	return local.Registration{Response: []byte(formValue("response")), Name: formValue("name")}
 }
 
-// noticeNotAdded says why a passkey was not added.
-func noticeNotAdded(err error) string {
-	if classOf(err) == local.ClassForm {
+// passkeyErrorNotice says why a passkey was not added.
+func passkeyErrorNotice(err error) string {
+	if localRefusalClass(err) == local.ClassForm {
 		return noticeFull
 	}
 	return noticePasskey
 }
 
-// retriable reports whether a passkey was not added for a reason that the next try may not have.
-func retriable(err error) bool {
-	class := classOf(err)
+// canRetryPasskey reports whether a passkey was not added for a reason that the next try may not have.
+func canRetryPasskey(err error) bool {
+	class := localRefusalClass(err)
 	return class == local.ClassRefused || class == local.ClassExpired || class == local.ClassForm
 }
 
-// showMade shows what a set-up step made: recovery codes are seen now and never again.
-func (a *server) showMade(c *gin.Context, made local.Enrolled, next string) error {
-	if made.Drop != "" {
-		a.dropCookie(c, made.Drop)
+// renderEnrollmentResult shows what a set-up step made: recovery codes are seen now and never again.
+func (a *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollResult, next string) error {
+	if enrolled.ClearCookie != "" {
+		a.deleteCookie(c, enrolled.ClearCookie)
 	}
-	next = a.inBrand(c, next)
-	if len(made.Recovery) == 0 {
-		return a.show(c, http.StatusOK, ui.Message{
+	next = a.brandedLink(c, next)
+	if len(enrolled.Recovery) == 0 {
+		return a.render(c, http.StatusOK, ui.Message{
 			Frame: a.frame("Passkey added"), Tone: ui.ToneCalm, Heading: "Your passkey is ready",
-			Text: "“%s” was added. You can sign in with it now.", Values: []any{made.Passkey}, Action: "Sign in", Link: next,
+			Text: "“%s” was added. You can sign in with it now.", Values: []any{enrolled.Passkey}, Action: "Sign in", Link: next,
 		})
 	}
 	page := ui.RecoveryCodes{
-		Frame: a.frame("Recovery codes"), Passkey: made.Passkey, Email: made.Email, Codes: collections.Map(made.Recovery, seal.Secret.Reveal),
-		Where: made.Where,
+		Frame: a.frame("Recovery codes"), Passkey: enrolled.Passkey, Email: enrolled.Email, Codes: collections.Map(enrolled.Recovery, seal.Secret.Reveal),
+		Where: enrolled.RecoveryURL,
 		Link:  next, Action: "I have saved them: sign in",
 	}
-	if a.Local.Passkeys() {
-		page.Next = local.SetupPath + made.Next
+	if a.Local.SupportsPasskeys() {
+		page.Next = local.EnrollmentPath + enrolled.NextToken
 	}
-	return a.show(c, http.StatusOK, page)
+	return a.render(c, http.StatusOK, page)
 }

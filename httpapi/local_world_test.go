@@ -18,196 +18,196 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// letterbox keeps what the nodes mail to people who sign in without an identity provider.
-type letterbox struct {
-	mu      sync.Mutex
-	letters []mail.Letter
+// fakeMailbox keeps what the nodes mail to people who sign in without an identity provider.
+type fakeMailbox struct {
+	mu     sync.Mutex
+	emails []mail.Message
 }
 
-func (l *letterbox) deliver(_ context.Context, letter mail.Letter) error {
+func (l *fakeMailbox) deliver(_ context.Context, email mail.Message) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.letters = append(l.letters, letter)
+	l.emails = append(l.emails, email)
 	return nil
 }
 
-// take returns the letters since the last call.
-func (w *world) take() []mail.Letter {
-	w.await()
-	w.letterbox.mu.Lock()
-	defer w.letterbox.mu.Unlock()
-	letters := w.letters
-	w.letters = nil
-	return letters
+// takeEmails returns the letters since the last call.
+func (w *testEnv) takeEmails() []mail.Message {
+	w.waitForEmails()
+	w.fakeMailbox.mu.Lock()
+	defer w.fakeMailbox.mu.Unlock()
+	emails := w.emails
+	w.emails = nil
+	return emails
 }
 
-// await waits until the nodes have done what nobody waited for.
-func (w *world) await() {
+// waitForEmails waits until the nodes have done what nobody waited for.
+func (w *testEnv) waitForEmails() {
 	for _, n := range w.nodes {
 		n.services().Local.Wait(w.t.Context())
 	}
 }
 
 const (
-	rootAddress  = "root@acme.example"
-	spareAddress = "spare@acme.example"   // break-glass
-	guestAddress = "guest@contractor.org" // invited
+	rootEmail       = "root@acme.example"
+	breakGlassEmail = "spare@acme.example"   // break-glass
+	invitedEmail    = "guest@contractor.org" // invited
 )
 
-// parlour is a world whose sign-in page has a domain, as passkeys want it, with one organization without an identity provider.
-type parlour struct {
-	*world
+// localEnv is a world whose sign-in page has a domain, as passkeys want it, with one organization without an identity provider.
+type localEnv struct {
+	*testEnv
 	*tenant
 }
 
-func newParlour(t *testing.T) *parlour {
+func newLocalEnv(t *testing.T) *localEnv {
 	t.Helper()
-	w := newWorld(t, true)
+	w := newTestEnv(t, true)
 	server, err := url.Parse(w.server.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.reachedAt(w.server.URL, "http://localhost:"+server.Port())
-	w.renew(2)
-	p := &parlour{w, &tenant{world: w, id: "acme", slug: "acme"}}
-	p.found("Acme <Works>", "acme.example")
-	p.emergency(spareAddress)
-	p.user(directory.SourceInvited, guestAddress, guestAddress)
+	w.setPublicURLs(w.server.URL, "http://localhost:"+server.Port())
+	w.replaceNodes(2)
+	p := &localEnv{w, &tenant{env: w, id: "acme", slug: "acme"}}
+	p.createOrg("Acme <Works>", "acme.example")
+	p.setBreakGlass(breakGlassEmail)
+	p.addUser(directory.SourceInvited, invitedEmail, invitedEmail)
 	return p
 }
 
-// at returns an address of the sign-in page's own origin.
-func (p *parlour) at(path string) string { return p.origin() + path }
+// signInURL returns an address of the sign-in page's own origin.
+func (p *localEnv) signInURL(path string) string { return p.origin() + path }
 
-func (p *parlour) open(b *oidctest.Browser, path string) reply {
-	p.world.t.Helper()
-	p.turn.Add(1) // each request meets another node than the one before
-	p.turn.Store(p.turn.Load() % 2)
-	return p.get(b, p.at(path))
+func (p *localEnv) getPage(b *oidctest.Browser, path string) reply {
+	p.testEnv.t.Helper()
+	p.activeNode.Add(1) // each request meets another node than the one before
+	p.activeNode.Store(p.activeNode.Load() % 2)
+	return p.get(b, p.signInURL(path))
 }
 
-func (p *parlour) post(b *oidctest.Browser, path string, form url.Values, header ...string) reply {
-	p.world.t.Helper()
-	p.turn.Add(1)
-	p.turn.Store(p.turn.Load() % 2)
-	return p.do(b, http.MethodPost, p.at(path), form, header...)
+func (p *localEnv) post(b *oidctest.Browser, path string, form url.Values, header ...string) reply {
+	p.testEnv.t.Helper()
+	p.activeNode.Add(1)
+	p.activeNode.Store(p.activeNode.Load() % 2)
+	return p.do(b, http.MethodPost, p.signInURL(path), form, header...)
 }
 
-func (p *parlour) key() *localtest.Authenticator {
+func (p *localEnv) newAuthenticator() *localtest.Authenticator {
 	return &localtest.Authenticator{Origin: p.origin(), Domain: "localhost"}
 }
 
 var (
-	optionsOf  = regexp.MustCompile(`data-options="([^"]*)"`)
-	codesOf    = regexp.MustCompile(`<code>([A-Z2-7]{5}(?:-[A-Z2-7]{5}){3})</code>`)
-	mailedCode = regexp.MustCompile(`(?m)^ +(\d{4} \d{4})$`)
-	setupLink  = regexp.MustCompile(`(?m)^ +http\S+(/login/setup/\S+)$`)
+	passkeyOptionsPattern = regexp.MustCompile(`data-options="([^"]*)"`)
+	recoveryCodePattern   = regexp.MustCompile(`<code>([A-Z2-7]{5}(?:-[A-Z2-7]{5}){3})</code>`)
+	emailCodePattern      = regexp.MustCompile(`(?m)^ +(\d{4} \d{4})$`)
+	enrollmentLinkPattern = regexp.MustCompile(`(?m)^ +http\S+(/login/setup/\S+)$`)
 )
 
-// options returns what a page lets the browser ask for.
-func (p *parlour) options(page reply) []byte {
-	p.world.t.Helper()
-	found := optionsOf.FindStringSubmatch(page.body)
-	if page.status != http.StatusOK || found == nil {
-		p.world.t.Fatalf("no passkey is asked for: %d\n%s", page.status, page.body)
+// passkeyOptions returns what a page lets the browser ask for.
+func (p *localEnv) passkeyOptions(page reply) []byte {
+	p.testEnv.t.Helper()
+	match := passkeyOptionsPattern.FindStringSubmatch(page.body)
+	if page.status != http.StatusOK || match == nil {
+		p.testEnv.t.Fatalf("no passkey is asked for: %d\n%s", page.status, page.body)
 	}
-	return []byte(html.UnescapeString(found[1]))
+	return []byte(html.UnescapeString(match[1]))
 }
 
-// letter returns the only letter, which went to this address, as far as the pattern matches it.
-func (p *parlour) letter(to string, pattern *regexp.Regexp) string {
-	p.world.t.Helper()
-	letters := p.take()
-	if len(letters) != 1 || letters[0].To != to {
-		p.world.t.Fatalf("letters %v, want one to %s", letters, to)
+// extractFromEmail returns the only letter, which went to this address, as far as the pattern matches it.
+func (p *localEnv) extractFromEmail(to string, pattern *regexp.Regexp) string {
+	p.testEnv.t.Helper()
+	emails := p.takeEmails()
+	if len(emails) != 1 || emails[0].To != to {
+		p.testEnv.t.Fatalf("letters %v, want one to %s", emails, to)
 	}
-	found := pattern.FindStringSubmatch(letters[0].String())
-	if found == nil {
-		p.world.t.Fatalf("not in the letter:\n%s", letters[0].String())
+	match := pattern.FindStringSubmatch(emails[0].String())
+	if match == nil {
+		p.testEnv.t.Fatalf("not in the letter:\n%s", emails[0].String())
 	}
-	return found[1]
+	return match[1]
 }
 
-// link mails a setup link and returns its path.
-func (p *parlour) link(to string) string {
-	p.world.t.Helper()
-	if _, err := p.nodes[0].services().Local.MailSetup(p.world.t.Context(), api.At{Organization: string(p.id)}, api.SetupMail{Email: to}); err != nil {
-		p.world.t.Fatal(err)
+// sendEnrollmentLink mails a setup link and returns its path.
+func (p *localEnv) sendEnrollmentLink(to string) string {
+	p.testEnv.t.Helper()
+	if _, err := p.nodes[0].services().Local.MailSetup(p.testEnv.t.Context(), api.Call{Organization: string(p.id)}, api.SetupMail{Email: to}); err != nil {
+		p.testEnv.t.Fatal(err)
 	}
-	return p.letter(to, setupLink)
+	return p.extractFromEmail(to, enrollmentLinkPattern)
 }
 
-// enrol follows a setup link, adds a passkey and returns the recovery codes.
-func (p *parlour) enrol(to string, key *localtest.Authenticator) []string {
-	p.world.t.Helper()
-	b, link := p.browser(), p.link(to)
-	response, err := key.Create(p.options(p.open(b, link)))
+// enroll follows a setup link, adds a passkey and returns the recovery codes.
+func (p *localEnv) enroll(to string, key *localtest.Authenticator) []string {
+	p.testEnv.t.Helper()
+	b, link := p.browser(), p.sendEnrollmentLink(to)
+	response, err := key.Create(p.passkeyOptions(p.getPage(b, link)))
 	if err != nil {
-		p.world.t.Fatal(err)
+		p.testEnv.t.Fatal(err)
 	}
 	page := p.post(b, link+"/passkey", url.Values{"response": {string(response)}, "name": {"Blue <key>"}})
 	if page.status != http.StatusOK || !strings.Contains(page.body, "Your passkey is ready") || !strings.Contains(page.body, "Blue &lt;key&gt;") {
-		p.world.t.Fatalf("the passkey was not added: %d\n%s", page.status, page.body)
+		p.testEnv.t.Fatalf("the passkey was not added: %d\n%s", page.status, page.body)
 	}
 	var codes []string
-	for _, found := range codesOf.FindAllStringSubmatch(page.body, -1) {
-		codes = append(codes, found[1])
+	for _, match := range recoveryCodePattern.FindAllStringSubmatch(page.body, -1) {
+		codes = append(codes, match[1])
 	}
 	return codes
 }
 
-// show signs the challenge of an entrance with a passkey.
-func (p *parlour) show(b *oidctest.Browser, entrance string, key *localtest.Authenticator) reply {
-	p.world.t.Helper()
-	response, err := key.Get(p.options(p.open(b, entrance)))
+// signInWithPasskey signs the challenge of an entrance with a passkey.
+func (p *localEnv) signInWithPasskey(b *oidctest.Browser, path string, key *localtest.Authenticator) reply {
+	p.testEnv.t.Helper()
+	response, err := key.Get(p.passkeyOptions(p.getPage(b, path)))
 	if err != nil {
-		p.world.t.Fatal(err)
+		p.testEnv.t.Fatal(err)
 	}
-	address := mustURL(p.world.t, entrance)
+	address := mustURL(p.testEnv.t, path)
 	return p.post(b, address.Path+"/passkey", url.Values{"response": {string(response)}, "return_to": {address.Query().Get("return_to")}})
 }
 
-// leads checks where an answer sends the browser.
-func (p *parlour) leads(a reply, to string) {
-	p.world.t.Helper()
+// wantRedirect checks where an answer sends the browser.
+func (p *localEnv) wantRedirect(a reply, to string) {
+	p.testEnv.t.Helper()
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != to {
-		p.world.t.Fatalf("status %d to %q, want %q\n%s", a.status, a.header.Get("Location"), to, a.body)
+		p.testEnv.t.Fatalf("status %d to %q, want %q\n%s", a.status, a.header.Get("Location"), to, a.body)
 	}
 }
 
-// says checks an answer's status and that its page has a text.
-func (p *parlour) says(a reply, status int, text string) {
-	p.world.t.Helper()
+// wantPage checks an answer's status and that its page has a text.
+func (p *localEnv) wantPage(a reply, status int, text string) {
+	p.testEnv.t.Helper()
 	if a.status != status || !strings.Contains(a.body, text) {
-		p.world.t.Errorf("status %d, want %d with %q:\n%s", a.status, status, text, a.body)
+		p.testEnv.t.Errorf("status %d, want %d with %q:\n%s", a.status, status, text, a.body)
 	}
 }
 
 // sessionOf returns the ledger's record of the browser's session.
-func (p *parlour) sessionOf(b *oidctest.Browser) *directory.Session {
-	p.world.t.Helper()
+func (p *localEnv) sessionOf(b *oidctest.Browser) *directory.Session {
+	p.testEnv.t.Helper()
 	u, _ := url.Parse(p.origin())
 	for _, cookie := range b.Cookies(u) {
 		if cookie.Name == "domicile_session" {
-			session, _ := p.ledger.FSM.View().Session(hashOf(cookie.Value))
+			session, _ := p.ledger.FSM.View().Session(tokenHash(cookie.Value))
 			return session
 		}
 	}
 	return nil
 }
 
-func (p *parlour) signedOut(b *oidctest.Browser) {
-	p.world.t.Helper()
+func (p *localEnv) wantSignedOut(b *oidctest.Browser) {
+	p.testEnv.t.Helper()
 	if session := p.sessionOf(b); session != nil {
-		p.world.t.Errorf("a session is open: %s", session.ID)
+		p.testEnv.t.Errorf("a session is open: %s", session.ID)
 	}
-	if page := p.open(b, "/api/v1/session"); page.status != http.StatusUnauthorized {
-		p.world.t.Errorf("the session answers %d", page.status)
+	if page := p.getPage(b, "/api/v1/session"); page.status != http.StatusUnauthorized {
+		p.testEnv.t.Errorf("the session answers %d", page.status)
 	}
 }
 
-// cookieNamed returns a cookie that an answer sets.
-func cookieNamed(a reply, name string) *http.Cookie {
+// findSetCookie returns a cookie that an answer sets.
+func findSetCookie(a reply, name string) *http.Cookie {
 	cookies := (&http.Response{Header: a.header}).Cookies()
 	if i := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return c.Name == name }); i >= 0 {
 		return cookies[i]

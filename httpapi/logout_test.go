@@ -15,56 +15,58 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// logoutWorld is a region with acme and Alice, whose provider tells us of logouts.
-func logoutWorld(t *testing.T) (*world, *tenant) {
+// newLogoutEnv is a region with acme and Alice, whose provider tells us of logouts.
+func newLogoutEnv(t *testing.T) (*testEnv, *tenant) {
 	t.Helper()
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	acme.tellsOfLogouts()
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	acme.registerLogoutURIs()
 	return w, acme
 }
 
-// tellsOfLogouts registers our back-channel address at the provider.
-func (x *tenant) tellsOfLogouts() {
+// registerLogoutURIs registers our back-channel address at the provider.
+func (x *tenant) registerLogoutURIs() {
 	x.provider.SetClient(oidctest.Client{
 		ID: "client-" + x.slug, Secret: "client secret of " + x.slug,
-		RedirectURIs:           []string{x.world.server.URL + "/signin-oidc/" + string(x.connection)},
-		PostLogoutRedirectURIs: []string{x.world.server.URL + directory.PathSignedOut},
-		BackchannelLogoutURI:   x.at("/backchannel-logout/"),
+		RedirectURIs:           []string{x.env.server.URL + "/signin-oidc/" + string(x.connection)},
+		PostLogoutRedirectURIs: []string{x.env.server.URL + directory.PathSignedOut},
+		BackchannelLogoutURI:   x.connectionURL("/backchannel-logout/"),
 	})
 }
 
-// at is an address of the connection's own.
-func (x *tenant) at(path string) string { return x.world.server.URL + path + string(x.connection) }
+// connectionURL is an address of the connection's own.
+func (x *tenant) connectionURL(path string) string {
+	return x.env.server.URL + path + string(x.connection)
+}
 
-// enter signs somebody in with a new browser.
-func (x *tenant) enter(email string) *oidctest.Browser {
-	x.world.t.Helper()
-	b := x.world.browser()
-	if done := x.world.signIn(b, email); done.status != http.StatusSeeOther {
-		x.world.t.Fatalf("sign-in of %s: %d\n%s", email, done.status, done.body)
+// signInWithNewBrowser signs somebody in with a new browser.
+func (x *tenant) signInWithNewBrowser(email string) *oidctest.Browser {
+	x.env.t.Helper()
+	b := x.env.browser()
+	if done := x.env.signIn(b, email); done.status != http.StatusSeeOther {
+		x.env.t.Fatalf("sign-in of %s: %d\n%s", email, done.status, done.body)
 	}
-	x.world.holds(b, true)
+	x.env.wantSignedIn(b, true)
 	return b
 }
 
-// holds checks whether the browser's session is there, on both nodes.
-func (w *world) holds(b *oidctest.Browser, want bool) {
+// wantSignedIn checks whether the browser's session is there, on both nodes.
+func (w *testEnv) wantSignedIn(b *oidctest.Browser, want bool) {
 	w.t.Helper()
 	for node := range w.nodes {
-		w.turn.Store(int64(node))
+		w.activeNode.Store(int64(node))
 		status, _ := w.session(b)
 		if (status == http.StatusOK) != want || !want && status != http.StatusUnauthorized {
 			w.t.Errorf("the session answers %d on node %d, want it there: %v", status, node, want)
 		}
 	}
-	w.turn.Store(0)
+	w.activeNode.Store(0)
 }
 
-// sids returns the provider's names of the sessions that came through the connection.
-func (x *tenant) sids() []string {
-	o, _ := x.world.ledger.FSM.View().Organization(x.id)
+// providerSIDs returns the provider's names of the sessions that came through the connection.
+func (x *tenant) providerSIDs() []string {
+	o, _ := x.env.ledger.FSM.View().Organization(x.id)
 	var list []string
 	for session := range o.Sessions() {
 		if session.Connection == x.connection {
@@ -76,47 +78,47 @@ func (x *tenant) sids() []string {
 
 const formType = "application/x-www-form-urlencoded"
 
-// tell posts a logout token to the connection's back channel.
-func (x *tenant) tell(token string) reply {
-	x.world.t.Helper()
-	return x.world.send(http.MethodPost, x.at("/backchannel-logout/"), formType, url.Values{"logout_token": {token}}.Encode())
+// postLogoutToken posts a logout token to the connection's back channel.
+func (x *tenant) postLogoutToken(token string) reply {
+	x.env.t.Helper()
+	return x.env.send(http.MethodPost, x.connectionURL("/backchannel-logout/"), formType, url.Values{"logout_token": {token}}.Encode())
 }
 
 // logoutToken is signed by the tenant's provider, for its own client.
 func (x *tenant) logoutToken(sub, sid string, faults ...oidctest.Fault) string {
-	x.world.t.Helper()
+	x.env.t.Helper()
 	x.provider.Script(oidctest.Faults{Lasting: faults})
 	defer x.provider.Script(oidctest.Faults{})
 	token, err := x.provider.LogoutToken("client-"+x.slug, sub, sid)
 	if err != nil {
-		x.world.t.Fatal(err)
+		x.env.t.Fatal(err)
 	}
 	return token
 }
 
-// machineError checks that an answer is an error for machines with these two.
-func machineError(t *testing.T, a reply, status int, code string) {
+// wantJSONError checks that an answer is an error for machines with these two.
+func wantJSONError(t *testing.T, a reply, status int, code string) {
 	t.Helper()
-	var fault struct {
+	var body struct {
 		Error       string `json:"error"`
 		Description string `json:"error_description"`
 	}
-	if err := json.Unmarshal([]byte(a.body), &fault); err != nil || a.status != status || fault.Error != code || fault.Description == "" {
+	if err := json.Unmarshal([]byte(a.body), &body); err != nil || a.status != status || body.Error != code || body.Description == "" {
 		t.Errorf("answered %d %s, want %d %s (%v)", a.status, a.body, status, code, err)
 	}
 	if a.header.Get("Content-Type") != "application/json" || a.header.Get("Cache-Control") != "no-store" {
 		t.Errorf("headers %v", a.header)
 	}
-	if again := a.header.Get("Retry-After"); (again != "") != (status == http.StatusServiceUnavailable) {
-		t.Errorf("Retry-After %q with status %d", again, status)
+	if retryAfter := a.header.Get("Retry-After"); (retryAfter != "") != (status == http.StatusServiceUnavailable) {
+		t.Errorf("Retry-After %q with status %d", retryAfter, status)
 	}
 }
 
-// TestLogout_nobody: a browser without a session has nothing to end, so the region is not asked.
-func TestLogout_nobody(t *testing.T) {
-	w, acme := logoutWorld(t)
-	b := acme.enter("alice@acme.example")
-	w.ledger.Cut(true)
+// TestLogout_withoutSessionNeedsNoLedger: a browser without a session has nothing to end, so the region is not asked.
+func TestLogout_withoutSessionNeedsNoLedger(t *testing.T) {
+	w, acme := newLogoutEnv(t)
+	b := acme.signInWithNewBrowser("alice@acme.example")
+	w.ledger.SetUnavailable(true)
 	if a := w.do(w.browser(), http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther || a.header.Get("Location") != "/logout" {
 		t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 	}
@@ -127,26 +129,26 @@ func TestLogout_nobody(t *testing.T) {
 
 // TestOIDF_backchannelLogout has the modules of the OpenID Foundation's back-channel RP plan, by name.
 func TestOIDF_backchannelLogout(t *testing.T) {
-	w, acme := logoutWorld(t)
+	w, acme := newLogoutEnv(t)
 	t.Run("oidcc-client-test-rp-backchannel-rpinitlogout", func(t *testing.T) {
 		w.t = t
-		b := acme.enter("alice@acme.example")
+		b := acme.signInWithNewBrowser("alice@acme.example")
 		other := w.browser() // with another session here, through the same one of the provider's
-		other.SetCookies(w.appURL(), w.cookies(b, "oidctest_"))
+		other.SetCookies(w.serverURL(), w.cookies(b, "oidctest_"))
 		if done := w.signIn(other, "alice@acme.example"); done.status != http.StatusSeeOther {
 			t.Fatalf("second sign-in %d", done.status)
 		}
-		if sids := acme.sids(); len(sids) != 2 || sids[0] != sids[1] || sids[0] == "" {
+		if sids := acme.providerSIDs(); len(sids) != 2 || sids[0] != sids[1] || sids[0] == "" {
 			t.Fatalf("sessions of the provider %q", sids)
 		}
-		bye := w.do(b, http.MethodPost, "/logout", nil)
-		w.holds(b, false)
-		w.holds(other, true)
-		resp, trail, err := b.SignIn(t.Context(), bye.header.Get("Location"), "", "")
+		logoutResp := w.do(b, http.MethodPost, "/logout", nil)
+		w.wantSignedIn(b, false)
+		w.wantSignedIn(other, true)
+		resp, trail, err := b.SignIn(t.Context(), logoutResp.header.Get("Location"), "", "")
 		if err != nil || resp.StatusCode != http.StatusOK || !strings.Contains(trail[len(trail)-1], directory.PathSignedOut) {
 			t.Fatalf("after the provider's logout: %v at %q, %v", resp, trail, err)
 		}
-		w.holds(other, false)
+		w.wantSignedIn(other, false)
 	})
 	for module, fault := range map[string]oidctest.Fault{
 		"oidcc-client-test-rp-backchannel-rpinitlogout-alg-none":    oidctest.LogoutAlgNone,
@@ -159,9 +161,9 @@ func TestOIDF_backchannelLogout(t *testing.T) {
 	} {
 		t.Run(module, func(t *testing.T) {
 			w.t = t
-			b := acme.enter("alice@acme.example")
-			machineError(t, acme.tell(acme.logoutToken("sub-alice", acme.sids()[0], fault)), http.StatusBadRequest, "invalid_request")
-			w.holds(b, true)
+			b := acme.signInWithNewBrowser("alice@acme.example")
+			wantJSONError(t, acme.postLogoutToken(acme.logoutToken("sub-alice", acme.providerSIDs()[0], fault)), http.StatusBadRequest, "invalid_request")
+			w.wantSignedIn(b, true)
 			w.do(b, http.MethodPost, "/logout", nil)
 		})
 	}
@@ -169,7 +171,7 @@ func TestOIDF_backchannelLogout(t *testing.T) {
 
 // TestOIDF_rpInitiatedLogout has the modules of the RP-initiated logout plan, and that of the front-channel plan.
 func TestOIDF_rpInitiatedLogout(t *testing.T) {
-	w, acme := logoutWorld(t)
+	w, acme := newLogoutEnv(t)
 	for module, change := range map[string]func(url.Values){
 		"oidcc-client-test-rp-init-logout":             func(url.Values) {},
 		"oidcc-client-test-rp-init-logout-other-state": func(q url.Values) { q.Set("state", "of-somebody-else") },
@@ -177,22 +179,22 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 	} {
 		t.Run(module, func(t *testing.T) {
 			w.t = t
-			b := acme.enter("alice@acme.example")
-			bye := w.do(b, http.MethodPost, "/logout", nil)
-			w.holds(b, false)
-			at := mustURL(t, bye.header.Get("Location"))
-			query := at.Query()
-			if bye.status != http.StatusSeeOther || !strings.HasPrefix(at.String(), acme.provider.Issuer()+"/logout?") ||
+			b := acme.signInWithNewBrowser("alice@acme.example")
+			logoutResp := w.do(b, http.MethodPost, "/logout", nil)
+			w.wantSignedIn(b, false)
+			location := mustURL(t, logoutResp.header.Get("Location"))
+			query := location.Query()
+			if logoutResp.status != http.StatusSeeOther || !strings.HasPrefix(location.String(), acme.provider.Issuer()+"/logout?") ||
 				query.Get("client_id") != "client-acme" || query.Get("post_logout_redirect_uri") != w.server.URL+directory.PathSignedOut ||
 				len(query.Get("state")) < 43 || strings.Count(query.Get("id_token_hint"), ".") != 2 {
-				t.Fatalf("%d to %s", bye.status, at)
+				t.Fatalf("%d to %s", logoutResp.status, location)
 			}
-			if kept := w.cookies(b, "domicile_logout"); len(kept) != 1 || kept[0].Value != query.Get("state") {
-				t.Errorf("the browser keeps %v", kept)
+			if cookies := w.cookies(b, "domicile_logout"); len(cookies) != 1 || cookies[0].Value != query.Get("state") {
+				t.Errorf("the browser keeps %v", cookies)
 			}
 			change(query)
-			at.RawQuery = query.Encode()
-			resp, trail, err := b.SignIn(t.Context(), at.String(), "", "")
+			location.RawQuery = query.Encode()
+			resp, trail, err := b.SignIn(t.Context(), location.String(), "", "")
 			if err != nil || resp.StatusCode != http.StatusOK || len(trail) != 2 {
 				t.Fatalf("back from the provider: %v at %q, %v", resp, trail, err)
 			}
@@ -201,21 +203,21 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 				t.Errorf("cookies %v\n%s", w.cookies(b, "domicile_logout"), body)
 			}
 			// The provider asks for the password again: its own session is over too.
-			again, _ := w.start(b, url.Values{"email": {"alice@acme.example"}})
-			if page, _, err := b.SignIn(t.Context(), again, "alice@acme.example", "wrong"); err != nil || page.StatusCode != http.StatusUnauthorized {
+			authURL, _ := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			if page, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", "wrong"); err != nil || page.StatusCode != http.StatusUnauthorized {
 				t.Errorf("the provider answers %v, %v", page, err)
 			}
 		})
 	}
 	t.Run("oidcc-client-test-rp-frontchannel-rpinitlogout", func(t *testing.T) {
 		w.t = t
-		b := acme.enter("alice@acme.example")
-		a := w.frame(acme, url.Values{"iss": {acme.provider.Issuer()}, "sid": {acme.sids()[0]}})
+		b := acme.signInWithNewBrowser("alice@acme.example")
+		a := w.frontchannelLogout(acme, url.Values{"iss": {acme.provider.Issuer()}, "sid": {acme.providerSIDs()[0]}})
 		if a.status != http.StatusOK || a.header.Get("Cache-Control") != "no-store" || a.header.Get("X-Frame-Options") != "" ||
 			a.header.Get("Content-Security-Policy") != "default-src 'none'; frame-ancestors "+acme.provider.Issuer() {
 			t.Errorf("%d %v", a.status, a.header)
 		}
-		w.holds(b, false)
+		w.wantSignedIn(b, false)
 	})
 }
 
@@ -228,40 +230,40 @@ func mustURL(t testing.TB, address string) *url.URL {
 	return u
 }
 
-// frame is what the provider's page loads, without any cookie.
-func (w *world) frame(x *tenant, query url.Values) reply {
+// frontchannelLogout is what the provider's page loads, without any cookie.
+func (w *testEnv) frontchannelLogout(x *tenant, query url.Values) reply {
 	w.t.Helper()
-	return w.send(http.MethodGet, x.at("/frontchannel-logout/")+"?"+query.Encode(), "", "")
+	return w.send(http.MethodGet, x.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "", "")
 }
 
-// TestBackchannelLogout_scope: a token that names a session ends that one, one that names a subject all of theirs through
+// TestBackchannelLogout_endsOnlyMatchingSessions: a token that names a session ends that one, one that names a subject all of theirs through
 // the connection, and one that meets nobody is fine.
-func TestBackchannelLogout_scope(t *testing.T) {
-	w, acme := logoutWorld(t)
-	acme.both("sub-bob", "bob@acme.example")
-	first, second, bob := acme.enter("alice@acme.example"), acme.enter("alice@acme.example"), acme.enter("bob@acme.example")
+func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
+	w, acme := newLogoutEnv(t)
+	acme.addProvisionedUser("sub-bob", "bob@acme.example")
+	first, second, bob := acme.signInWithNewBrowser("alice@acme.example"), acme.signInWithNewBrowser("alice@acme.example"), acme.signInWithNewBrowser("bob@acme.example")
 	firstSID := ""
-	for _, sid := range acme.sids() {
-		if a := acme.tell(acme.logoutToken("sub-nobody", sid)); a.status != http.StatusOK {
+	for _, sid := range acme.providerSIDs() {
+		if a := acme.postLogoutToken(acme.logoutToken("sub-nobody", sid)); a.status != http.StatusOK {
 			t.Errorf("session and subject that do not match: %d", a.status)
 		}
 		if firstSID == "" {
 			firstSID = sid // sessions come by user and age
 		}
 	}
-	w.holds(first, true)
-	a := acme.tell(acme.logoutToken("", firstSID))
+	w.wantSignedIn(first, true)
+	a := acme.postLogoutToken(acme.logoutToken("", firstSID))
 	if a.status != http.StatusOK || a.body != "" || a.header.Get("Cache-Control") != "no-store" {
 		t.Errorf("%d %q %v", a.status, a.body, a.header)
 	}
-	w.holds(first, false)
-	w.holds(second, true)
-	if a := acme.tell(acme.logoutToken("sub-alice", "")); a.status != http.StatusOK {
+	w.wantSignedIn(first, false)
+	w.wantSignedIn(second, true)
+	if a := acme.postLogoutToken(acme.logoutToken("sub-alice", "")); a.status != http.StatusOK {
 		t.Errorf("by subject: %d", a.status)
 	}
-	w.holds(second, false)
-	w.holds(bob, true)
-	if a := acme.tell(acme.logoutToken("sub-alice", "sid-of-nobody")); a.status != http.StatusOK {
+	w.wantSignedIn(second, false)
+	w.wantSignedIn(bob, true)
+	if a := acme.postLogoutToken(acme.logoutToken("sub-alice", "sid-of-nobody")); a.status != http.StatusOK {
 		t.Errorf("nobody: %d", a.status)
 	}
 	if text := w.logs.String(); strings.Contains(text, "sub-alice") || strings.Contains(text, firstSID) {
@@ -269,38 +271,38 @@ func TestBackchannelLogout_scope(t *testing.T) {
 	}
 }
 
-// TestBackchannelLogout_once: a token works once in the region, whichever nodes get it and however often at once. Sent again, because
+// TestBackchannelLogout_appliesTokenOnce: a token works once in the region, whichever nodes get it and however often at once. Sent again, because
 // the answer was lost, it is a success until somebody has signed in since.
-func TestBackchannelLogout_once(t *testing.T) {
-	w, acme := logoutWorld(t)
+func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
+	w, acme := newLogoutEnv(t)
 	token := acme.logoutToken("sub-alice", "")
-	if a := acme.tell(token); a.status != http.StatusOK {
+	if a := acme.postLogoutToken(token); a.status != http.StatusOK {
 		t.Fatalf("%d", a.status)
 	}
-	w.turn.Store(1)
-	if a := acme.tell(token); a.status != http.StatusOK {
+	w.activeNode.Store(1)
+	if a := acme.postLogoutToken(token); a.status != http.StatusOK {
 		t.Errorf("again: %d", a.status)
 	}
-	w.turn.Store(0)
-	b := acme.enter("alice@acme.example")
-	machineError(t, acme.tell(token), http.StatusBadRequest, "invalid_request")
-	w.holds(b, true)
+	w.activeNode.Store(0)
+	b := acme.signInWithNewBrowser("alice@acme.example")
+	wantJSONError(t, acme.postLogoutToken(token), http.StatusBadRequest, "invalid_request")
+	w.wantSignedIn(b, true)
 	same := []string{acme.logoutToken("sub-alice", "", oidctest.LogoutSameJTI), acme.logoutToken("sub-bob", "", oidctest.LogoutSameJTI)}
-	acme.both("sub-bob", "bob@acme.example")
-	bob := acme.enter("bob@acme.example")
+	acme.addProvisionedUser("sub-bob", "bob@acme.example")
+	bob := acme.signInWithNewBrowser("bob@acme.example")
 	statuses := make(chan int, 20)
 	var group sync.WaitGroup
 	for i := range cap(statuses) {
 		group.Go(func() {
-			w.turn.Store(int64(i % len(w.nodes)))
-			statuses <- acme.tell(same[i%2]).status
+			w.activeNode.Store(int64(i % len(w.nodes)))
+			statuses <- acme.postLogoutToken(same[i%2]).status
 		})
 	}
 	group.Wait()
 	close(statuses)
-	answers := make(map[int]int)
+	counts := make(map[int]int)
 	for status := range statuses {
-		answers[status]++
+		counts[status]++
 	}
 	left := 0
 	for _, b := range []*oidctest.Browser{b, bob} {
@@ -309,25 +311,25 @@ func TestBackchannelLogout_once(t *testing.T) {
 		}
 	}
 	// The person whose token was first is signed out, and the one whose was not is not told otherwise.
-	if left != 1 || answers[http.StatusOK] != 10 || answers[http.StatusBadRequest] != 10 {
-		t.Errorf("of two tokens with one jti %v were answered, and %d sessions are left", answers, left)
+	if left != 1 || counts[http.StatusOK] != 10 || counts[http.StatusBadRequest] != 10 {
+		t.Errorf("of two tokens with one jti %v were answered, and %d sessions are left", counts, left)
 	}
 }
 
-// TestBackchannelLogout_refusals are answers to what is no logout token at all, and to one at a bad time.
-func TestBackchannelLogout_refusals(t *testing.T) {
-	w, acme := logoutWorld(t)
-	b := acme.enter("alice@acme.example")
-	address := acme.at("/backchannel-logout/")
+// TestBackchannelLogout_rejectsInvalidRequests are answers to what is no logout token at all, and to one at a bad time.
+func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
+	w, acme := newLogoutEnv(t)
+	b := acme.signInWithNewBrowser("alice@acme.example")
+	address := acme.connectionURL("/backchannel-logout/")
 	if a := w.send(http.MethodGet, address+"?logout_token="+acme.logoutToken("sub-alice", ""), "", ""); a.status != http.StatusMethodNotAllowed ||
 		a.header.Get("Allow") != http.MethodPost {
 		t.Errorf("GET: %d, Allow %q", a.status, a.header.Get("Allow"))
 	}
-	good := acme.logoutToken("sub-alice", "")
-	one := url.Values{"logout_token": {good}}.Encode()
+	validToken := acme.logoutToken("sub-alice", "")
+	validBody := url.Values{"logout_token": {validToken}}.Encode()
 	for name, body := range map[string]string{
 		"nothing":        "",
-		"two tokens":     one + "&" + one,
+		"two tokens":     validBody + "&" + validBody,
 		"no token":       "logout_token=",
 		"not a JWT":      "logout_token=a.b.c",
 		"two parts":      "logout_token=a.b",
@@ -336,44 +338,44 @@ func TestBackchannelLogout_refusals(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w.t = t
-			machineError(t, w.send(http.MethodPost, address, formType, body), http.StatusBadRequest, "invalid_request")
+			wantJSONError(t, w.send(http.MethodPost, address, formType, body), http.StatusBadRequest, "invalid_request")
 		})
 	}
 	w.t = t
-	machineError(t, w.send(http.MethodPost, address, "application/json", `{"logout_token":"`+good+`"}`), http.StatusBadRequest, "invalid_request")
-	machineError(t, w.send(http.MethodPost, address+"?"+one, formType, ""), http.StatusBadRequest, "invalid_request")
-	machineError(t, w.send(http.MethodPost, w.server.URL+"/backchannel-logout/unknown", formType, one), http.StatusBadRequest, "invalid_request")
-	machineError(t, w.send(http.MethodPost, address, formType, "logout_token="+strings.Repeat("a", 65<<10)), http.StatusRequestEntityTooLarge, "invalid_request")
+	wantJSONError(t, w.send(http.MethodPost, address, "application/json", `{"logout_token":"`+validToken+`"}`), http.StatusBadRequest, "invalid_request")
+	wantJSONError(t, w.send(http.MethodPost, address+"?"+validBody, formType, ""), http.StatusBadRequest, "invalid_request")
+	wantJSONError(t, w.send(http.MethodPost, w.server.URL+"/backchannel-logout/unknown", formType, validBody), http.StatusBadRequest, "invalid_request")
+	wantJSONError(t, w.send(http.MethodPost, address, formType, "logout_token="+strings.Repeat("a", 65<<10)), http.StatusRequestEntityTooLarge, "invalid_request")
 
-	w.ledger.Cut(true)
-	machineError(t, acme.tell(good), http.StatusServiceUnavailable, "temporarily_unavailable")
-	w.ledger.Cut(false)
-	w.holds(b, true)
-	if a := acme.tell(good); a.status != http.StatusOK {
+	w.ledger.SetUnavailable(true)
+	wantJSONError(t, acme.postLogoutToken(validToken), http.StatusServiceUnavailable, "temporarily_unavailable")
+	w.ledger.SetUnavailable(false)
+	w.wantSignedIn(b, true)
+	if a := acme.postLogoutToken(validToken); a.status != http.StatusOK {
 		t.Errorf("the same token after the outage: %d", a.status)
 	}
-	w.holds(b, false)
+	w.wantSignedIn(b, false)
 
-	acme.connect(false)
-	machineError(t, acme.tell(acme.logoutToken("sub-alice", "")), http.StatusBadRequest, "invalid_request")
+	acme.putConnection(false)
+	wantJSONError(t, acme.postLogoutToken(acme.logoutToken("sub-alice", "")), http.StatusBadRequest, "invalid_request")
 }
 
-// TestBackchannelLogout_providerDown: what cannot be verified now is asked for again, not refused for good.
-func TestBackchannelLogout_providerDown(t *testing.T) {
-	w, acme := logoutWorld(t)
+// TestBackchannelLogout_isRetryableWhileIdPIsDown: what cannot be verified now is asked for again, not refused for good.
+func TestBackchannelLogout_isRetryableWhileIdPIsDown(t *testing.T) {
+	w, acme := newLogoutEnv(t)
 	token := acme.logoutToken("sub-alice", "")
 	acme.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.KeysFail, oidctest.DiscoveryFails}})
-	machineError(t, acme.tell(token), http.StatusServiceUnavailable, "temporarily_unavailable")
+	wantJSONError(t, acme.postLogoutToken(token), http.StatusServiceUnavailable, "temporarily_unavailable")
 	acme.provider.Script(oidctest.Faults{})
 	w.ledger.Advance(time.Minute)
-	if a := acme.tell(token); a.status != http.StatusOK {
+	if a := acme.postLogoutToken(token); a.status != http.StatusOK {
 		t.Errorf("once the provider is back: %d %s", a.status, a.body)
 	}
 }
 
-func TestRevocation(t *testing.T) {
-	w, acme := logoutWorld(t)
-	acme.both("sub-bob", "bob@acme.example")
+func TestRevocation_endsSessionsOfSubject(t *testing.T) {
+	w, acme := newLogoutEnv(t)
+	acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	issuer, root := acme.provider.Issuer(), "root@acme.example"
 	tests := []struct {
 		name, subject string
@@ -392,13 +394,13 @@ func TestRevocation(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
-			first, second := acme.enter("alice@acme.example"), acme.enter("alice@acme.example")
-			status, err := acme.provider.Revoke(t.Context(), "client-acme", acme.at("/revoke/"), test.subject)
+			first, second := acme.signInWithNewBrowser("alice@acme.example"), acme.signInWithNewBrowser("alice@acme.example")
+			status, err := acme.provider.Revoke(t.Context(), "client-acme", acme.connectionURL("/revoke/"), test.subject)
 			if err != nil || status != test.want {
 				t.Errorf("status %d, want %d, %v", status, test.want, err)
 			}
-			w.holds(first, !test.ends)
-			w.holds(second, !test.ends)
+			w.wantSignedIn(first, !test.ends)
+			w.wantSignedIn(second, !test.ends)
 			w.do(first, http.MethodPost, "/logout", nil)
 			w.do(second, http.MethodPost, "/logout", nil)
 		})
@@ -409,15 +411,15 @@ func TestRevocation(t *testing.T) {
 	}
 }
 
-func TestRevocation_refusals(t *testing.T) {
-	w, acme := logoutWorld(t)
-	b := acme.enter("alice@acme.example")
-	address, body := acme.at("/revoke/"), `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
+func TestRevocation_rejectsInvalidRequests(t *testing.T) {
+	w, acme := newLogoutEnv(t)
+	b := acme.signInWithNewBrowser("alice@acme.example")
+	address, body := acme.connectionURL("/revoke/"), `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
 	token, err := acme.provider.RevocationToken("client-acme", address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	ask := func(target, body string, header ...string) reply {
+	post := func(target, body string, header ...string) reply {
 		return w.send(http.MethodPost, target, "application/json", body, header...)
 	}
 	bearer := []string{"Authorization", "Bearer " + token}
@@ -425,96 +427,96 @@ func TestRevocation_refusals(t *testing.T) {
 		t.Errorf("GET: %d", a.status)
 	}
 	for name, a := range map[string]reply{
-		"no token":           ask(address, body),
-		"basic":              ask(address, body, "Authorization", "Basic YTpi"),
-		"no JWT":             ask(address, body, "Authorization", "Bearer abc"),
-		"unknown connection": ask(w.server.URL+"/revoke/unknown", body, bearer...),
+		"no token":           post(address, body),
+		"basic":              post(address, body, "Authorization", "Basic YTpi"),
+		"no JWT":             post(address, body, "Authorization", "Bearer abc"),
+		"unknown connection": post(w.server.URL+"/revoke/unknown", body, bearer...),
 	} {
-		machineError(t, a, http.StatusUnauthorized, "invalid_token")
+		wantJSONError(t, a, http.StatusUnauthorized, "invalid_token")
 		if !strings.HasPrefix(a.header.Get("WWW-Authenticate"), "Bearer ") {
 			t.Errorf("%s: challenge %q", name, a.header.Get("WWW-Authenticate"))
 		}
 	}
-	machineError(t, ask(address, strings.Repeat(" ", 65<<10), bearer...), http.StatusRequestEntityTooLarge, "invalid_request")
-	w.ledger.Cut(true)
-	machineError(t, ask(address, body, bearer...), http.StatusServiceUnavailable, "temporarily_unavailable")
-	w.ledger.Cut(false)
-	w.holds(b, true)
-	if a := ask(address, body, bearer...); a.status != http.StatusNoContent || a.body != "" {
+	wantJSONError(t, post(address, strings.Repeat(" ", 65<<10), bearer...), http.StatusRequestEntityTooLarge, "invalid_request")
+	w.ledger.SetUnavailable(true)
+	wantJSONError(t, post(address, body, bearer...), http.StatusServiceUnavailable, "temporarily_unavailable")
+	w.ledger.SetUnavailable(false)
+	w.wantSignedIn(b, true)
+	if a := post(address, body, bearer...); a.status != http.StatusNoContent || a.body != "" {
 		t.Errorf("%d %s", a.status, a.body)
 	}
-	w.holds(b, false)
-	b = acme.enter("alice@acme.example")
-	w.turn.Store(1)
-	machineError(t, ask(address, body, bearer...), http.StatusUnauthorized, "invalid_token") // the same token again
-	w.holds(b, true)
+	w.wantSignedIn(b, false)
+	b = acme.signInWithNewBrowser("alice@acme.example")
+	w.activeNode.Store(1)
+	wantJSONError(t, post(address, body, bearer...), http.StatusUnauthorized, "invalid_token") // the same token again
+	w.wantSignedIn(b, true)
 }
 
-// TestLogout_here: where the provider says nothing of logouts, cannot be asked or has no say, the person is signed out here.
-func TestLogout_here(t *testing.T) {
+// TestLogout_endsLocalSessionIndependentlyOfIdP: where the provider says nothing of logouts, cannot be asked or has no say, the person is signed out here.
+func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 	t.Run("not announced", func(t *testing.T) {
-		w := newWorld(t, false)
-		acme := w.tenant("acme", "acme.example")
-		acme.both("sub-alice", "alice@acme.example")
-		acme.script("", oidctest.EndSessionNotAnnounced)
-		b := acme.enter("alice@acme.example")
+		w := newTestEnv(t, false)
+		acme := w.addTenant("acme", "acme.example")
+		acme.addProvisionedUser("sub-alice", "alice@acme.example")
+		acme.configureIdP("", oidctest.EndSessionNotAnnounced)
+		b := acme.signInWithNewBrowser("alice@acme.example")
 		if hints := w.cookies(b, "domicile_hint"); len(hints) != 0 {
 			t.Errorf("the browser keeps %v", hints)
 		}
-		if bye := w.do(b, http.MethodPost, "/logout", nil); bye.header.Get("Location") != "/logout" {
-			t.Errorf("leads to %q", bye.header.Get("Location"))
+		if resp := w.do(b, http.MethodPost, "/logout", nil); resp.header.Get("Location") != "/logout" {
+			t.Errorf("leads to %q", resp.header.Get("Location"))
 		}
-		w.holds(b, false)
+		w.wantSignedIn(b, false)
 	})
 	t.Run("provider down", func(t *testing.T) {
-		w, acme := logoutWorld(t)
-		b := acme.enter("alice@acme.example")
+		w, acme := newLogoutEnv(t)
+		b := acme.signInWithNewBrowser("alice@acme.example")
 		acme.provider.Close()
-		w.nodes[0] = w.node() // which has not asked it for anything yet
-		if bye := w.do(b, http.MethodPost, "/logout", nil); bye.status != http.StatusSeeOther {
-			t.Errorf("status %d", bye.status)
+		w.nodes[0] = w.newNode() // which has not asked it for anything yet
+		if resp := w.do(b, http.MethodPost, "/logout", nil); resp.status != http.StatusSeeOther {
+			t.Errorf("status %d", resp.status)
 		}
-		w.holds(b, false)
+		w.wantSignedIn(b, false)
 	})
 	t.Run("no session", func(t *testing.T) {
-		w, _ := logoutWorld(t)
-		if bye := w.do(w.browser(), http.MethodPost, "/logout", nil); bye.header.Get("Location") != "/logout" {
-			t.Errorf("leads to %q", bye.header.Get("Location"))
+		w, _ := newLogoutEnv(t)
+		if resp := w.do(w.browser(), http.MethodPost, "/logout", nil); resp.header.Get("Location") != "/logout" {
+			t.Errorf("leads to %q", resp.header.Get("Location"))
 		}
 	})
 	t.Run("cut off", func(t *testing.T) {
-		w, acme := logoutWorld(t)
-		b := acme.enter("alice@acme.example")
-		w.ledger.Cut(true)
-		if bye := w.do(b, http.MethodPost, "/logout", nil); bye.status != http.StatusServiceUnavailable || len(bye.header.Values("Set-Cookie")) != 0 {
-			t.Errorf("%d, cookies %v", bye.status, bye.header.Values("Set-Cookie"))
+		w, acme := newLogoutEnv(t)
+		b := acme.signInWithNewBrowser("alice@acme.example")
+		w.ledger.SetUnavailable(true)
+		if resp := w.do(b, http.MethodPost, "/logout", nil); resp.status != http.StatusServiceUnavailable || len(resp.header.Values("Set-Cookie")) != 0 {
+			t.Errorf("%d, cookies %v", resp.status, resp.header.Values("Set-Cookie"))
 		}
-		w.ledger.Cut(false)
-		w.holds(b, true)
+		w.ledger.SetUnavailable(false)
+		w.wantSignedIn(b, true)
 	})
 	t.Run("from another site", func(t *testing.T) {
-		w, acme := logoutWorld(t)
-		b := acme.enter("alice@acme.example")
-		if bye := w.do(b, http.MethodPost, "/logout", nil, "Sec-Fetch-Site", "cross-site"); bye.status != http.StatusForbidden {
-			t.Errorf("status %d", bye.status)
+		w, acme := newLogoutEnv(t)
+		b := acme.signInWithNewBrowser("alice@acme.example")
+		if resp := w.do(b, http.MethodPost, "/logout", nil, "Sec-Fetch-Site", "cross-site"); resp.status != http.StatusForbidden {
+			t.Errorf("status %d", resp.status)
 		}
-		w.holds(b, true)
+		w.wantSignedIn(b, true)
 	})
 }
 
-// TestLogout_hint: the ID token stays with the browser, sealed, for the one session that it came with.
-func TestLogout_hint(t *testing.T) {
-	w, acme := logoutWorld(t)
-	first, second := acme.enter("alice@acme.example"), acme.enter("alice@acme.example")
+// TestLogout_bindsIDTokenHintToSession: the ID token stays with the browser, sealed, for the one session that it came with.
+func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
+	w, acme := newLogoutEnv(t)
+	first, second := acme.signInWithNewBrowser("alice@acme.example"), acme.signInWithNewBrowser("alice@acme.example")
 	hint := w.cookies(first, "domicile_hint")
 	if len(hint) != 1 || len(hint[0].Value) > 3500 || strings.Contains(hint[0].Value, ".") {
 		t.Fatalf("hint %v", hint)
 	}
 	// Somebody plants the hint of another session.
-	second.SetCookies(w.appURL(), []*http.Cookie{{Name: hint[0].Name, Value: hint[0].Value, Path: "/", Secure: true}})
-	bye := mustURL(t, w.do(second, http.MethodPost, "/logout", nil).header.Get("Location"))
-	if bye.Query().Has("id_token_hint") || bye.Query().Get("client_id") != "client-acme" {
-		t.Errorf("leads to %s", bye)
+	second.SetCookies(w.serverURL(), []*http.Cookie{{Name: hint[0].Name, Value: hint[0].Value, Path: "/", Secure: true}})
+	location := mustURL(t, w.do(second, http.MethodPost, "/logout", nil).header.Get("Location"))
+	if location.Query().Has("id_token_hint") || location.Query().Get("client_id") != "client-acme" {
+		t.Errorf("leads to %s", location)
 	}
 	done := w.do(first, http.MethodPost, "/logout", nil)
 	if !mustURL(t, done.header.Get("Location")).Query().Has("id_token_hint") {
@@ -532,9 +534,9 @@ func TestLogout_hint(t *testing.T) {
 	}
 }
 
-// TestSignedOut_leadsNowhere: no parameter makes the page a redirect, or appears on it.
-func TestSignedOut_leadsNowhere(t *testing.T) {
-	w, _ := logoutWorld(t)
+// TestSignedOut_ignoresQueryParameters: no parameter makes the page a redirect, or appears on it.
+func TestSignedOut_ignoresQueryParameters(t *testing.T) {
+	w, _ := newLogoutEnv(t)
 	query := url.Values{}
 	for _, name := range []string{"post_logout_redirect_uri", "return_to", "redirect_uri", "target_link_uri", "state", "error"} {
 		query.Set(name, "https://evil.example/<script>")

@@ -19,8 +19,8 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// walk is what surrounds one route: everything that can be known before a request comes is worked out once.
-type walk struct {
+// routeHandler is what surrounds one route: everything that can be known before a request comes is worked out once.
+type routeHandler struct {
 	*server
 	route   route
 	span    serverSpan
@@ -35,19 +35,19 @@ type header struct {
 	value []string
 }
 
-// serve makes the gin handler of a route.
-func (a *server) serve(r route) gin.HandlerFunc {
-	if r.doc != nil && r.doc.Public() { // of the others it is known first who asks, see apiRoutes
-		r.handler = handler(openapi.Asked(r.doc, nil, openapi.Handler(r.handler)))
+// newRouteHandler makes the gin handler of a route.
+func (a *server) newRouteHandler(r route) gin.HandlerFunc {
+	if r.doc != nil && r.doc.IsPublic() { // of the others it is known first who asks, see apiRoutes
+		r.handler = handler(openapi.RejectUnknownParameters(r.doc, nil, openapi.Handler(r.handler)))
 	}
-	w := &walk{
-		server: a, route: r, span: a.spanOf(r),
-		metrics: a.Metrics.Class(r.class.name), headers: a.headersOf(r.class),
+	w := &routeHandler{
+		server: a, route: r, span: a.newServerSpan(r),
+		metrics: a.Metrics.Class(r.class.name), headers: a.responseHeaders(r.class),
 	}
 	return w.serve
 }
 
-func (w *walk) serve(c *gin.Context) {
+func (w *routeHandler) serve(c *gin.Context) {
 	start := w.Now()
 	ctx := c.Request.Context()
 	if timeout := w.route.class.timeout; timeout > 0 {
@@ -61,9 +61,9 @@ func (w *walk) serve(c *gin.Context) {
 	c.Request = c.Request.WithContext(ctx)
 	w.metrics.Begin()
 	defer func() {
-		fault := recover()
-		if fault != nil {
-			w.refuse(c, w.route.class.protocol, w.faulted(ctx, fault))
+		recovered := recover()
+		if recovered != nil {
+			w.writeError(c, w.route.class.protocol, w.handlePanic(ctx, recovered))
 		}
 		status := c.Writer.Status()
 		event.SetStatus(status)
@@ -71,18 +71,18 @@ func (w *walk) serve(c *gin.Context) {
 		took := w.Now().Sub(start)
 		w.metrics.Done(c.Request.Method, status, took)
 		w.events.Finish(ctx, event, took)
-		if fault != nil && (fault == http.ErrAbortHandler || c.Writer.Size() > 0 && !c.IsAborted()) {
+		if recovered != nil && (recovered == http.ErrAbortHandler || c.Writer.Size() > 0 && !c.IsAborted()) {
 			panic(http.ErrAbortHandler) // half an answer is out: cut the connection rather than pretend
 		}
 	}()
 	w.prepare(c, telemetry.RequestID(ctx))
 	if err := w.route.handler(c); err != nil {
-		w.refuse(c, w.route.class.protocol, err)
+		w.writeError(c, w.route.class.protocol, err)
 	}
 }
 
 // prepare sets what every answer has, and bounds the body.
-func (w *walk) prepare(c *gin.Context, requestID string) {
+func (w *routeHandler) prepare(c *gin.Context, requestID string) {
 	h := c.Writer.Header()
 	for _, field := range w.headers {
 		h[field.name] = field.value
@@ -96,12 +96,12 @@ func (w *walk) prepare(c *gin.Context, requestID string) {
 	}
 }
 
-// faulted logs a panic and returns the error that answers it. The text of a panic may quote a request, so only the
+// handlePanic logs a panic and returns the error that answers it. The text of a panic may quote a request, so only the
 // runtime's own texts are logged.
-func (w *walk) faulted(ctx context.Context, fault any) error {
-	if fault != http.ErrAbortHandler {
-		text := fmt.Sprintf("%T", fault)
-		if err, ok := fault.(runtime.Error); ok {
+func (w *routeHandler) handlePanic(ctx context.Context, recovered any) error {
+	if recovered != http.ErrAbortHandler {
+		text := fmt.Sprintf("%T", recovered)
+		if err, ok := recovered.(runtime.Error); ok {
 			text = err.Error()
 		}
 		w.Logger.LogAttrs(ctx, slog.LevelError, "handler panicked", slog.String("route", w.route.path),
@@ -110,8 +110,8 @@ func (w *walk) faulted(ctx context.Context, fault any) error {
 	return directory.Errorf(directory.KindInternal, "", "")
 }
 
-// bearer reads the token of RFC 6750 §2.1; the scheme ignores letter case (RFC 9110 §11.1).
-func bearer(r *http.Request) (string, bool) {
+// bearerToken reads the token of RFC 6750 §2.1; the scheme ignores letter case (RFC 9110 §11.1).
+func bearerToken(r *http.Request) (string, bool) {
 	scheme, token, ok := strings.Cut(r.Header.Get("Authorization"), " ")
 	if !ok || !strings.EqualFold(scheme, "Bearer") {
 		return "", false
@@ -120,8 +120,8 @@ func bearer(r *http.Request) (string, bool) {
 	return token, token != ""
 }
 
-// headersOf returns the headers that every answer of a class has.
-func (a *server) headersOf(cl *class) []header {
+// responseHeaders returns the headers that every answer of a class has.
+func (a *server) responseHeaders(cl *routeClass) []header {
 	fixed := map[string]string{
 		"X-Content-Type-Options": "nosniff",
 	}
@@ -132,7 +132,7 @@ func (a *server) headersOf(cl *class) []header {
 		fixed["Content-Security-Policy"] = "default-src 'none'"
 	case cl == classSignIn || cl == classConsole || cl == classUnmatched:
 		fixed["Cache-Control"] = "no-store"
-		fixed["Content-Security-Policy"] = a.pagePolicy()
+		fixed["Content-Security-Policy"] = a.defaultPageCSP()
 		fixed["X-Frame-Options"] = "DENY"
 		fixed["Referrer-Policy"] = "no-referrer"
 	default:
@@ -150,40 +150,40 @@ func (a *server) headersOf(cl *class) []header {
 	return headers
 }
 
-// unmatched answers what no route matches, in the protocol that its path belongs to.
-func (a *server) unmatched(engine *gin.Engine) {
-	answer := func(status int) gin.HandlerFunc {
-		walks := make(map[string]*walk)
+// handleUnmatched answers what no route matches, in the protocol that its path belongs to.
+func (a *server) handleUnmatched(engine *gin.Engine) {
+	newHandler := func(status int) gin.HandlerFunc {
+		handlers := make(map[string]*routeHandler)
 		for _, root := range []string{scimRoot, apiRoot, "/"} {
 			cl := *classUnmatched
-			cl.protocol = protocolAt(root)
+			cl.protocol = protocolForRoot(root)
 			handle := func(c *gin.Context) error {
-				if status == http.StatusNotFound && endsInSlash(c.Request) {
+				if status == http.StatusNotFound && isConsolePathWithSlash(c.Request) {
 					return redirect(c, strings.TrimRight(c.Request.URL.EscapedPath(), "/"))
 				}
-				return statusRefusal(status)
+				return routingError(status)
 			}
-			walks[root] = &walk{
-				server: a, route: route{path: root + "*", class: &cl, handler: handle}, span: a.spanOf(route{path: root}),
-				metrics: a.Metrics.Class(cl.name), headers: a.headersOf(classUnmatched),
+			handlers[root] = &routeHandler{
+				server: a, route: route{path: root + "*", class: &cl, handler: handle}, span: a.newServerSpan(route{path: root}),
+				metrics: a.Metrics.Class(cl.name), headers: a.responseHeaders(classUnmatched),
 			}
 		}
-		return func(c *gin.Context) { walks[rootOf(c.Request.URL.Path)].serve(c) }
+		return func(c *gin.Context) { handlers[pathRoot(c.Request.URL.Path)].serve(c) }
 	}
-	engine.NoRoute(answer(http.StatusNotFound))
-	engine.NoMethod(answer(http.StatusMethodNotAllowed))
+	engine.NoRoute(newHandler(http.StatusNotFound))
+	engine.NoMethod(newHandler(http.StatusMethodNotAllowed))
 }
 
-// endsInSlash reports whether somebody asks for a page of the console with a slash at the end, as people type addresses.
-func endsInSlash(r *http.Request) bool {
+// isConsolePathWithSlash reports whether somebody asks for a page of the console with a slash at the end, as people type addresses.
+func isConsolePathWithSlash(r *http.Request) bool {
 	path := r.URL.Path
 	return r.Method == http.MethodGet && strings.HasSuffix(path, "/") && (strings.HasPrefix(path, pathConsole+"/") || strings.HasPrefix(path, pages.Root("")+"/"))
 }
 
 const apiRoot = "/api/"
 
-// rootOf returns the root of the URLs that a path belongs to.
-func rootOf(path string) string {
+// pathRoot returns the root of the URLs that a path belongs to.
+func pathRoot(path string) string {
 	for _, root := range []string{scimRoot, apiRoot} {
 		if strings.HasPrefix(path, root) || path == strings.TrimSuffix(root, "/") {
 			return root
@@ -192,13 +192,13 @@ func rootOf(path string) string {
 	return "/"
 }
 
-// statusRefusal answers what HTTP itself refuses.
-func statusRefusal(status int) *refusal {
+// routingError answers what HTTP itself refuses.
+func routingError(status int) *httpError {
 	detail := "this page does not exist"
 	if status == http.StatusMethodNotAllowed {
 		detail = "this address does not know the method; Allow lists those that it knows"
 	}
-	return &refusal{status: status, title: http.StatusText(status), detail: detail}
+	return &httpError{status: status, title: http.StatusText(status), detail: detail}
 }
 
 // retrySeconds returns a whole number of seconds for Retry-After, at least one.

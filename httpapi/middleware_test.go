@@ -11,8 +11,8 @@ import (
 	"domicile/httpapi"
 )
 
-func TestUnmatched(t *testing.T) {
-	o := newOffice(t)
+func TestUnmatchedRoutes_useErrorFormatOfPath(t *testing.T) {
+	o := newAdminEnv(t)
 	for _, test := range []struct {
 		method, path, mediaType string
 		status                  int
@@ -31,7 +31,7 @@ func TestUnmatched(t *testing.T) {
 		{"GET", "/apidocs", "text/html; charset=utf-8", http.StatusNotFound},
 	} {
 		t.Run(test.method+" "+test.path, func(t *testing.T) {
-			got := o.do(ask{method: test.method, path: test.path})
+			got := o.do(adminRequest{method: test.method, path: test.path})
 			if got.status != test.status || got.header.Get("Content-Type") != test.mediaType {
 				t.Fatalf("%d %s\n%s", got.status, got.header.Get("Content-Type"), got.body)
 			}
@@ -45,8 +45,8 @@ func TestUnmatched(t *testing.T) {
 	}
 }
 
-func TestHeaders(t *testing.T) {
-	o := newOffice(t)
+func TestMiddleware_setsSecurityHeaders(t *testing.T) {
+	o := newAdminEnv(t)
 	for path, want := range map[string]map[string]string{
 		organizationsPath: {
 			"Cache-Control": "no-store", "X-Content-Type-Options": "nosniff", "Strict-Transport-Security": "max-age=31536000",
@@ -57,7 +57,7 @@ func TestHeaders(t *testing.T) {
 		},
 		"/api/v1/openapi.json": {"Cache-Control": "public, max-age=300", "Content-Type": "application/json"},
 	} {
-		got := o.do(ask{method: "GET", path: path})
+		got := o.do(adminRequest{method: "GET", path: path})
 		for name, value := range want {
 			if got.header.Get(name) != value {
 				t.Errorf("%s: %s is %q, want %q", path, name, got.header.Get(name), value)
@@ -67,39 +67,39 @@ func TestHeaders(t *testing.T) {
 			t.Errorf("%s: request id %q", path, got.header.Get("X-Request-Id"))
 		}
 	}
-	if !strings.Contains(o.do(ask{method: "GET", path: "/nothing"}).header.Get("Content-Security-Policy"), "frame-ancestors 'none'") {
+	if !strings.Contains(o.do(adminRequest{method: "GET", path: "/nothing"}).header.Get("Content-Security-Policy"), "frame-ancestors 'none'") {
 		t.Error("a page may be framed")
 	}
 }
 
-func TestTidyPaths(t *testing.T) {
-	o := newOffice(t)
+func TestMiddleware_normalizesOnlySCIMPaths(t *testing.T) {
+	o := newAdminEnv(t)
 	for _, path := range []string{"/scim/v2/x/Schemas/", "/scim/v2/x//Schemas", "/scim//v2/x/Schemas//", "/scim/v2/x/Schemas?"} {
-		if got := o.do(ask{method: "GET", path: path, token: "-"}); got.status != http.StatusOK {
+		if got := o.do(adminRequest{method: "GET", path: path, token: "-"}); got.status != http.StatusOK {
 			t.Errorf("%s: %d %s", path, got.status, got.body)
 		}
 	}
 	for _, path := range []string{"//api/v1/organizations", "/api/v1/organizations/"} {
-		if got := o.do(ask{method: "GET", path: path}); got.status != http.StatusNotFound {
+		if got := o.do(adminRequest{method: "GET", path: path}); got.status != http.StatusNotFound {
 			t.Errorf("%s: %d %s", path, got.status, got.body)
 		}
 	}
 }
 
-func TestHead(t *testing.T) {
-	o := newOffice(t)
-	got := o.do(ask{method: "HEAD", path: organizationsPath})
+func TestMiddleware_servesHEADWithoutBody(t *testing.T) {
+	o := newAdminEnv(t)
+	got := o.do(adminRequest{method: "HEAD", path: organizationsPath})
 	if got.status != http.StatusOK || got.body != "" {
 		t.Fatalf("%d %q", got.status, got.body)
 	}
 }
 
-func TestDraining(t *testing.T) {
-	o := newOffice(t)
-	if got := o.do(ask{method: "GET", path: organizationsPath}); got.header.Get("Connection") != "" {
+func TestMiddleware_closesConnectionsWhileDraining(t *testing.T) {
+	o := newAdminEnv(t)
+	if got := o.do(adminRequest{method: "GET", path: organizationsPath}); got.header.Get("Connection") != "" {
 		t.Fatal("a ready node closes connections")
 	}
-	o.unready.Store(true)
+	o.notReady.Store(true)
 	req := httptest.NewRequest("GET", organizationsPath, nil)
 	req.Header.Set("Authorization", "Bearer "+operatorToken)
 	recorder := httptest.NewRecorder()
@@ -109,12 +109,12 @@ func TestDraining(t *testing.T) {
 	}
 }
 
-func TestEvents(t *testing.T) {
-	o := newOffice(t)
-	path := o.organization("acme")
-	o.do(ask{method: "GET", path: path + "?email=someone@acme.example"})
-	o.do(ask{method: "GET", path: organizationsPath + "/someone@acme.example"})
-	o.do(ask{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"x"}`})
+func TestMiddleware_recordsLogsAndMetrics(t *testing.T) {
+	o := newAdminEnv(t)
+	path := o.createOrganization("acme")
+	o.do(adminRequest{method: "GET", path: path + "?email=someone@acme.example"})
+	o.do(adminRequest{method: "GET", path: organizationsPath + "/someone@acme.example"})
+	o.do(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"x"}`})
 	logs := o.logs.String()
 	if strings.Contains(logs, "someone") || strings.Contains(logs, operatorToken) {
 		t.Fatalf("a person or a token is in the log:\n%s", logs)
@@ -153,16 +153,16 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-func TestNew_refusesMissingParts(t *testing.T) {
-	whole := newOffice(t).nodes[0].services().HTTP
-	for name, spoil := range map[string]func(*httpapi.Deps){
+func TestNew_rejectsMissingDependencies(t *testing.T) {
+	complete := newAdminEnv(t).nodes[0].services().HTTP
+	for name, removeDep := range map[string]func(*httpapi.Deps){
 		"no service": func(d *httpapi.Deps) { d.Console = nil },
 		"no clock":   func(d *httpapi.Deps) { d.Now = nil },
 		"no region":  func(d *httpapi.Deps) { d.Region.URL = "" },
 	} {
 		t.Run(name, func(t *testing.T) {
-			deps := whole
-			spoil(&deps)
+			deps := complete
+			removeDep(&deps)
 			if _, err := httpapi.New(deps); err == nil {
 				t.Fatal("it was accepted")
 			}
@@ -172,9 +172,9 @@ func TestNew_refusesMissingParts(t *testing.T) {
 
 // BenchmarkWalk measures what surrounds a handler: the public document costs one write.
 func BenchmarkWalk(b *testing.B) {
-	o := newOffice(b)
+	o := newAdminEnv(b)
 	req := httptest.NewRequest("GET", "/api/v1/openapi.json", nil)
-	w := &sink{header: make(http.Header)}
+	w := &discardWriter{header: make(http.Header)}
 	b.ReportAllocs()
 	for b.Loop() {
 		clear(w.header)
@@ -182,9 +182,9 @@ func BenchmarkWalk(b *testing.B) {
 	}
 }
 
-// sink is a ResponseWriter that keeps nothing.
-type sink struct{ header http.Header }
+// discardWriter is a ResponseWriter that keeps nothing.
+type discardWriter struct{ header http.Header }
 
-func (s *sink) Header() http.Header         { return s.header }
-func (s *sink) Write(p []byte) (int, error) { return io.Discard.Write(p) }
-func (s *sink) WriteHeader(int)             {}
+func (s *discardWriter) Header() http.Header         { return s.header }
+func (s *discardWriter) Write(p []byte) (int, error) { return io.Discard.Write(p) }
+func (s *discardWriter) WriteHeader(int)             {}

@@ -21,7 +21,7 @@ import (
 )
 
 // serveOne serves one handler at /x with everything that surrounds a route.
-func serveOne(t *testing.T, cl class, handle handler) *httptest.Server {
+func serveOne(t *testing.T, cl routeClass, handle handler) *httptest.Server {
 	t.Helper()
 	logger := slog.New(slog.DiscardHandler)
 	a := &server{
@@ -33,7 +33,7 @@ func serveOne(t *testing.T, cl class, handle handler) *httptest.Server {
 	}
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
-	engine.POST("/x", a.serve(route{method: http.MethodPost, path: "/x", class: &cl, handler: handle}))
+	engine.POST("/x", a.newRouteHandler(route{method: http.MethodPost, path: "/x", class: &cl, handler: handle}))
 	server := httptest.NewUnstartedServer(engine)
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.Start()
@@ -52,12 +52,12 @@ func post(t *testing.T, server *httptest.Server, body string) (*http.Response, s
 	return resp, string(text), err
 }
 
-func TestWalk_refusals(t *testing.T) {
+func TestMiddleware_rendersErrorsForEachProtocol(t *testing.T) {
 	wait := func(c *gin.Context) error {
 		<-c.Request.Context().Done()
 		return context.Cause(c.Request.Context())
 	}
-	fails := func(err error) handler { return func(*gin.Context) error { return err } }
+	failWith := func(err error) handler { return func(*gin.Context) error { return err } }
 	read := func(c *gin.Context) error { _, err := io.ReadAll(c.Request.Body); return err }
 	for name, test := range map[string]struct {
 		protocol *protocol
@@ -72,20 +72,20 @@ func TestWalk_refusals(t *testing.T) {
 		"too large":        {protocolProblem, read, 413, "", "at most 10 bytes"},
 		"too large SCIM":   {protocolSCIM, read, 413, "", "at most 10 bytes"},
 		"too large page":   {protocolPage, read, 413, "", "at most 10 bytes"},
-		"fault":            {protocolProblem, fails(errors.New("secret-cause")), 500, "", "Internal error"},
-		"fault SCIM":       {protocolSCIM, fails(errors.New("secret-cause")), 500, "", `"status":"500"`},
-		"fault page":       {protocolPage, fails(errors.New("secret-cause")), 500, "", "Internal error"},
-		"conflict SCIM":    {protocolSCIM, fails(directory.Errorf(directory.KindConflict, "", "taken")), 409, "", `"scimType":"uniqueness"`},
-		"engine's own":     {protocolSCIM, fails(&scim.Fault{Status: 501, Detail: "not built"}), 501, "", "not built"},
-		"token SCIM":       {protocolSCIM, fails(directory.Errorf(directory.KindUnauthenticated, "", "who?")), 401, "", "who?"},
-		"stale":            {protocolProblem, fails(directory.Errorf(directory.KindStale, "", "old")), 412, "", "old"},
-		"stale SCIM":       {protocolSCIM, fails(directory.Errorf(directory.KindStale, "", "old")), 503, "1", `"status":"503"`},
-		"forbidden page":   {protocolPage, fails(directory.Errorf(directory.KindForbidden, "", "<b>no</b>")), 403, "", "&lt;b&gt;"},
-		"wrapped":          {protocolProblem, fails(errors.Join(errors.New("x"), directory.Errorf(directory.KindNotFound, "", "gone"))), 404, "", "gone"},
+		"fault":            {protocolProblem, failWith(errors.New("secret-cause")), 500, "", "Internal error"},
+		"fault SCIM":       {protocolSCIM, failWith(errors.New("secret-cause")), 500, "", `"status":"500"`},
+		"fault page":       {protocolPage, failWith(errors.New("secret-cause")), 500, "", "Internal error"},
+		"conflict SCIM":    {protocolSCIM, failWith(directory.Errorf(directory.KindConflict, "", "taken")), 409, "", `"scimType":"uniqueness"`},
+		"engine's own":     {protocolSCIM, failWith(&scim.Error{Status: 501, Detail: "not built"}), 501, "", "not built"},
+		"token SCIM":       {protocolSCIM, failWith(directory.Errorf(directory.KindUnauthenticated, "", "who?")), 401, "", "who?"},
+		"stale":            {protocolProblem, failWith(directory.Errorf(directory.KindStale, "", "old")), 412, "", "old"},
+		"stale SCIM":       {protocolSCIM, failWith(directory.Errorf(directory.KindStale, "", "old")), 503, "1", `"status":"503"`},
+		"forbidden page":   {protocolPage, failWith(directory.Errorf(directory.KindForbidden, "", "<b>no</b>")), 403, "", "&lt;b&gt;"},
+		"wrapped":          {protocolProblem, failWith(errors.Join(errors.New("x"), directory.Errorf(directory.KindNotFound, "", "gone"))), 404, "", "gone"},
 		"panic with a map": {protocolProblem, func(*gin.Context) error { panic(map[string]int{}) }, 500, "", "Internal error"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			server := serveOne(t, class{name: "test", protocol: test.protocol, maxBody: 10, timeout: 50 * time.Millisecond}, test.handle)
+			server := serveOne(t, routeClass{name: "test", protocol: test.protocol, maxBody: 10, timeout: 50 * time.Millisecond}, test.handle)
 			resp, body, err := post(t, server, strings.Repeat("x", 100))
 			if err != nil {
 				t.Fatal(err)
@@ -103,8 +103,8 @@ func TestWalk_refusals(t *testing.T) {
 	}
 }
 
-func TestWalk_halfAnAnswerIsCut(t *testing.T) {
-	server := serveOne(t, class{name: "test", protocol: protocolProblem, maxBody: 10, timeout: time.Second}, func(c *gin.Context) error {
+func TestMiddleware_abortsPartialResponseOnPanic(t *testing.T) {
+	server := serveOne(t, routeClass{name: "test", protocol: protocolProblem, maxBody: 10, timeout: time.Second}, func(c *gin.Context) error {
 		c.Writer.WriteHeader(http.StatusOK)
 		_, _ = c.Writer.WriteString("half")
 		panic("the other half")

@@ -19,29 +19,29 @@ func (a *server) unlessMoved(next handler) handler {
 		if err := c.Request.ParseForm(); err != nil && c.Request.Method == http.MethodPost {
 			return directory.Errorf(directory.KindInvalid, "", "the form cannot be read, or is too large")
 		}
-		if move, left := a.Console.Left(c.Request.Context(), whose(c)); left {
-			return a.showMoved(c, move)
+		if move, moved := a.Console.FindMoved(c.Request.Context(), requestedOrganization(c)); moved {
+			return a.renderMovedPage(c, move)
 		}
 		return next(c)
 	}
 }
 
-// whose returns the most exact of the names that a request has for an organization.
-func whose(c *gin.Context) string {
+// requestedOrganization returns the most exact of the names that a request has for an organization.
+func requestedOrganization(c *gin.Context) string {
 	form := c.Request.Form
-	named := cmp.Or(c.Param("slug"), c.Param("connection"), form.Get("connection"), typedSlug(form.Get("organization")))
-	if named != "" || strings.HasPrefix(c.FullPath(), entranceInvited.path) { // the address of a guest says nothing about the host
+	named := cmp.Or(c.Param("slug"), c.Param("connection"), form.Get("connection"), extractSlug(form.Get("organization")))
+	if named != "" || strings.HasPrefix(c.FullPath(), invitedSignIn.path) { // the address of a guest says nothing about the host
 		return named
 	}
-	return directory.EmailDomain(typedAddress(form.Get("email")))
+	return directory.EmailDomain(normalizeEmail(form.Get("email")))
 }
 
-func (a *server) showMoved(c *gin.Context, move *directory.Move) error {
+func (a *server) renderMovedPage(c *gin.Context, move *directory.Move) error {
 	link := move.Other.Region.LoginURL + "/" + url.PathEscape(move.NewSlug)
 	if len(move.Connections) == 0 {
-		link = move.Other.Region.Origin() + a.localLink(move.NewSlug, "")
+		link = move.Other.Region.Origin() + a.localSignInURL(move.NewSlug, "")
 	}
-	link = cmp.Or(a.beginsIn(c, move.Other.Region, c.Request.Form.Get("return_to")), link)
+	link = cmp.Or(a.appSignInURL(c, move.Other.Region, c.Request.Form.Get("return_to")), link)
 	frame := a.frame("Your organization has moved")
 	frame.Region = "" // its data did not stay here
 	message := ui.Message{
@@ -52,5 +52,5 @@ func (a *server) showMoved(c *gin.Context, move *directory.Move) error {
 	if move.Other.Region.ID == a.Region.ID {
 		message.Text = "It is still hosted in %s, but on another cluster."
 	}
-	return a.show(c, http.StatusMisdirectedRequest, message)
+	return a.render(c, http.StatusMisdirectedRequest, message)
 }

@@ -19,8 +19,8 @@ import (
 )
 
 var (
-	protocolOAuth = &protocol{oauthRefusalOf, sayOAuth}
-	classOAuth    = &class{name: "oauth", protocol: protocolOAuth, maxBody: 64 << 10, timeout: 20 * time.Second}
+	protocolOAuth = &protocol{toOAuthHTTPError, writeOAuthError}
+	classOAuth    = &routeClass{name: "oauth", protocol: protocolOAuth, maxBody: 64 << 10, timeout: 20 * time.Second}
 )
 
 // oauthRoutes is the authorization server for identity providers. Its page is a page like those of sign-in.
@@ -29,21 +29,21 @@ func (a *server) oauthRoutes() []route {
 		return nil
 	}
 	return []route{
-		{http.MethodGet, oauth.PathMetadata, classOAuth, a.oauthMetadata, nil},
-		{http.MethodGet, oauth.PathAuthorize, classSignIn, a.askConnect, nil},
-		{http.MethodPost, oauth.PathAuthorize, classSignIn, a.decideConnect, nil},
-		{http.MethodPost, oauth.PathToken, classOAuth, a.grantToken, nil},
+		{http.MethodGet, oauth.PathMetadata, classOAuth, a.getOAuthMetadata, nil},
+		{http.MethodGet, oauth.PathAuthorize, classSignIn, a.getConsent, nil},
+		{http.MethodPost, oauth.PathAuthorize, classSignIn, a.postConsent, nil},
+		{http.MethodPost, oauth.PathToken, classOAuth, a.issueOAuthTokens, nil},
 		{http.MethodPost, oauth.PathRevoke, classOAuth, a.revokeGrant, nil},
 	}
 }
 
-// oauthMetadata answers GET /.well-known/oauth-authorization-server (RFC 8414 §3).
-func (a *server) oauthMetadata(c *gin.Context) error {
-	return openapi.Answer(c, http.StatusOK, a.OAuth.Metadata())
+// getOAuthMetadata answers GET /.well-known/oauth-authorization-server (RFC 8414 §3).
+func (a *server) getOAuthMetadata(c *gin.Context) error {
+	return openapi.Respond(c, http.StatusOK, a.OAuth.Metadata())
 }
 
-// accessAnswer is RFC 6749 §5.1.
-type accessAnswer struct {
+// oauthTokenResponse is RFC 6749 §5.1.
+type oauthTokenResponse struct {
 	AccessToken  string `json:"access_token"`
 	TokenType    string `json:"token_type"`
 	ExpiresIn    int    `json:"expires_in"` // seconds
@@ -51,9 +51,9 @@ type accessAnswer struct {
 	Scope        string `json:"scope"`
 }
 
-// grantToken answers POST /oauth/token.
-func (a *server) grantToken(c *gin.Context) error {
-	request, err := oauthRequest(c)
+// issueOAuthTokens answers POST /oauth/token.
+func (a *server) issueOAuthTokens(c *gin.Context) error {
+	request, err := parseOAuthRequest(c)
 	if err != nil {
 		return err
 	}
@@ -61,15 +61,15 @@ func (a *server) grantToken(c *gin.Context) error {
 	if err != nil {
 		return err
 	}
-	return openapi.Answer(c, http.StatusOK, accessAnswer{
-		AccessToken: tokens.Access.Reveal(), TokenType: "Bearer", ExpiresIn: int(oauth.AccessLife.Seconds()),
+	return openapi.Respond(c, http.StatusOK, oauthTokenResponse{
+		AccessToken: tokens.Access.Reveal(), TokenType: "Bearer", ExpiresIn: int(oauth.AccessTokenTTL.Seconds()),
 		RefreshToken: tokens.Refresh.Reveal(), Scope: oauth.Scope,
 	})
 }
 
 // revokeGrant answers POST /oauth/revoke (RFC 7009 §2.2): an empty answer, whether or not there was such a token.
 func (a *server) revokeGrant(c *gin.Context) error {
-	request, err := oauthRequest(c)
+	request, err := parseOAuthRequest(c)
 	if err != nil {
 		return err
 	}
@@ -81,8 +81,8 @@ func (a *server) revokeGrant(c *gin.Context) error {
 	return nil
 }
 
-// oauthRequest reads the form post of a client.
-func oauthRequest(c *gin.Context) (authserver.Request, error) {
+// parseOAuthRequest reads the form post of a client.
+func parseOAuthRequest(c *gin.Context) (authserver.Request, error) {
 	c.Writer.Header().Set("Pragma", "no-cache") // RFC 6749 §5.1
 	const form = "application/x-www-form-urlencoded"
 	if media, _, err := mime.ParseMediaType(c.GetHeader("Content-Type")); err != nil || media != form {
@@ -97,19 +97,19 @@ func oauthRequest(c *gin.Context) (authserver.Request, error) {
 	return authserver.Request{Authorization: c.GetHeader("Authorization"), Form: c.Request.PostForm}, nil
 }
 
-// askConnect answers GET /oauth/authorize: the page on which an owner approves.
-func (a *server) askConnect(c *gin.Context) error {
-	question, err := a.OAuth.Authorize(c.Request.Context(), c.Request.URL.Query())
+// getConsent answers GET /oauth/authorize: the page on which an owner approves.
+func (a *server) getConsent(c *gin.Context) error {
+	prompt, err := a.OAuth.Authorize(c.Request.Context(), c.Request.URL.Query())
 	if err != nil {
-		return a.refuseConnect(c, err)
+		return a.handleConsentError(c, err)
 	}
-	return a.show(c, http.StatusOK, a.connectPage(question, ""))
+	return a.render(c, http.StatusOK, a.newConsentPage(prompt, ""))
 }
 
-// decideConnect answers POST /oauth/authorize: back to the client, or the page again.
-func (a *server) decideConnect(c *gin.Context) error {
-	if !a.sameOrigin(c.Request) {
-		return a.refuseForm(c)
+// postConsent answers POST /oauth/authorize: back to the client, or the page again.
+func (a *server) postConsent(c *gin.Context) error {
+	if !a.isSameOrigin(c.Request) {
+		return a.rejectCrossOriginForm(c)
 	}
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form cannot be read, or is too large")
@@ -117,20 +117,20 @@ func (a *server) decideConnect(c *gin.Context) error {
 	values := c.Request.PostForm
 	location, err := a.OAuth.Decide(c.Request.Context(), values)
 	if errors.Is(err, oauth.ErrApproval) {
-		question, again := a.OAuth.Authorize(c.Request.Context(), values)
-		if again != nil {
-			return a.refuseConnect(c, again)
+		prompt, authorizeErr := a.OAuth.Authorize(c.Request.Context(), values)
+		if authorizeErr != nil {
+			return a.handleConsentError(c, authorizeErr)
 		}
-		return a.show(c, http.StatusForbidden, a.connectPage(question, ui.Sentence(oauth.ErrApproval.Detail)))
+		return a.render(c, http.StatusForbidden, a.newConsentPage(prompt, ui.ToSentence(oauth.ErrApproval.Detail)))
 	}
 	if err != nil {
-		return a.refuseConnect(c, err)
+		return a.handleConsentError(c, err)
 	}
 	c.Redirect(http.StatusSeeOther, location)
 	return nil
 }
 
-func (a *server) connectPage(q *oauth.Question, notice string) ui.Connect {
+func (a *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.Connect {
 	page := ui.Connect{
 		Frame: a.frame("Connect"), Client: q.Client, Organization: q.Organization, Host: q.Redirect.Host, Notice: notice,
 	}
@@ -140,36 +140,36 @@ func (a *server) connectPage(q *oauth.Question, notice string) ui.Connect {
 	return page
 }
 
-// refuseConnect takes an error to the client where that is known to be its own address, and else to the person (RFC 6749
+// handleConsentError takes an error to the client where that is known to be its own address, and else to the person (RFC 6749
 // §4.1.2.1).
-func (a *server) refuseConnect(c *gin.Context, err error) error {
-	fault, ok := errors.AsType[*authserver.Error](err)
+func (a *server) handleConsentError(c *gin.Context, err error) error {
+	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {
 		return err
 	}
-	telemetry.EventFrom(c.Request.Context()).SetError(string(fault.Code))
-	if fault.Redirect != "" {
-		c.Redirect(http.StatusSeeOther, fault.Redirect)
+	telemetry.EventFrom(c.Request.Context()).SetError(string(authErr.Code))
+	if authErr.Redirect != "" {
+		c.Redirect(http.StatusSeeOther, authErr.Redirect)
 		return nil
 	}
-	return a.show(c, http.StatusBadRequest, ui.Message{
+	return a.render(c, http.StatusBadRequest, ui.Message{
 		Frame: a.frame("Connection failed"), Tone: ui.ToneTrouble, Heading: "The connection failed",
-		Text: ui.Sentence(fault.Detail), Advice: "Check that the client’s settings in your identity provider match those here, then start again there.",
+		Text: ui.ToSentence(authErr.Detail), Advice: "Check that the client’s settings in your identity provider match those here, then start again there.",
 		Reference: c.Writer.Header().Get("X-Request-Id"),
 	})
 }
 
-// oauthFault is the error body of RFC 6749 §5.2.
-type oauthFault struct {
+// oauthErrorResponse is the error body of RFC 6749 §5.2.
+type oauthErrorResponse struct {
 	Error       string `json:"error"`
 	Description string `json:"error_description,omitempty"`
 }
 
-// oauthRefusalOf is refusalOf in the words of OAuth 2.0: the title is the error code.
-func oauthRefusalOf(err error) *refusal {
-	if fault, ok := errors.AsType[*authserver.Error](err); ok {
-		r := &refusal{status: http.StatusBadRequest, kind: directory.KindInvalid, title: string(fault.Code), detail: fault.Detail}
-		switch fault.Code {
+// toOAuthHTTPError is toHTTPError in the words of OAuth 2.0: the title is the error code.
+func toOAuthHTTPError(err error) *httpError {
+	if authErr, ok := errors.AsType[*authserver.Error](err); ok {
+		r := &httpError{status: http.StatusBadRequest, kind: directory.KindInvalid, title: string(authErr.Code), detail: authErr.Detail}
+		switch authErr.Code {
 		case authserver.CodeInvalidClient:
 			r.status, r.kind, r.challenge = http.StatusUnauthorized, directory.KindUnauthenticated, `Basic realm="domicile"`
 		case authserver.CodeInvalidToken:
@@ -177,7 +177,7 @@ func oauthRefusalOf(err error) *refusal {
 		}
 		return r
 	}
-	r := *refusalOf(err)
+	r := *toHTTPError(err)
 	switch {
 	case r.status == http.StatusServiceUnavailable:
 		r.title = "temporarily_unavailable"
@@ -189,6 +189,6 @@ func oauthRefusalOf(err error) *refusal {
 	return &r
 }
 
-func sayOAuth(_ *server, c *gin.Context, r *refusal, _ string) {
-	openapi.WriteJSON(c, r.status, "application/json", oauthFault{Error: r.title, Description: r.detail})
+func writeOAuthError(_ *server, c *gin.Context, r *httpError, _ string) {
+	openapi.WriteJSON(c, r.status, "application/json", oauthErrorResponse{Error: r.title, Description: r.detail})
 }

@@ -26,16 +26,16 @@ const (
 	oauthCallback = "https://idp.example/callback"
 )
 
-// authority is an authorization server in a world, with one organization and its client.
-type authority struct {
-	*world
+// oauthEnv is an authorization server in a world, with one organization and its client.
+type oauthEnv struct {
+	*testEnv
 	service *oauth.Service
 	org     directory.OrganizationID
 	client  directory.SCIMClientID
 }
 
-func newAuthority(t *testing.T) *authority {
-	a := &authority{world: newWorld(t, false), org: directory.OrganizationID(seal.NewID()), client: directory.SCIMClientID(seal.NewID())}
+func newOAuthEnv(t *testing.T) *oauthEnv {
+	a := &oauthEnv{testEnv: newTestEnv(t, false), org: directory.OrganizationID(seal.NewID()), client: directory.SCIMClientID(seal.NewID())}
 	a.service = a.nodes[0].services().HTTP.OAuth
 	a.propose(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme & <Sons>", RootEmail: "root@acme.example", Profile: directory.ProfileInterop,
@@ -47,14 +47,14 @@ func newAuthority(t *testing.T) *authority {
 	return a
 }
 
-func (a *authority) propose(p command.Payload) {
+func (a *oauthEnv) propose(p command.Payload) {
 	a.t.Helper()
-	a.ledger.Must(a.org, p)
+	a.ledger.MustApply(a.org, p)
 }
 
-func (a *authority) approve() string {
+func (a *oauthEnv) approve() string {
 	a.t.Helper()
-	approval, err := a.service.Approve(a.t.Context(), api.At{Organization: string(a.org), ID: string(a.client)}, api.None{})
+	approval, err := a.service.Approve(a.t.Context(), api.Call{Organization: string(a.org), ID: string(a.client)}, api.None{})
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -62,34 +62,34 @@ func (a *authority) approve() string {
 }
 
 // context makes the stock client trust the world.
-func (a *authority) context() context.Context {
+func (a *oauthEnv) context() context.Context {
 	return context.WithValue(a.t.Context(), oauth2.HTTPClient, a.server.Client())
 }
 
 // config is the stock client's.
-func (a *authority) config() *oauth2.Config {
+func (a *oauthEnv) config() *oauth2.Config {
 	return &oauth2.Config{
 		ClientID: string(a.client), ClientSecret: oauthSecret, RedirectURL: oauthCallback, Scopes: []string{"scim"},
 		Endpoint: oauth2.Endpoint{AuthURL: a.server.URL + "/oauth/authorize", TokenURL: a.server.URL + "/oauth/token"},
 	}
 }
 
-// users asks for the organization's users with a client that has a token.
-func (a *authority) users(client *http.Client) int {
+// listUsers asks for the organization's users with a client that has a token.
+func (a *oauthEnv) listUsers(client *http.Client) int {
 	a.t.Helper()
-	return a.exchange(client.Do, a.request(http.MethodGet, "/scim/v2/"+string(a.org)+"/Users", "")).status
+	return a.roundTrip(client.Do, a.newRequest(http.MethodGet, "/scim/v2/"+string(a.org)+"/Users", "")).status
 }
 
 // post sends a form by hand, as a client does.
-func (a *authority) post(path string, form url.Values, header ...string) reply {
+func (a *oauthEnv) post(path string, form url.Values, header ...string) reply {
 	a.t.Helper()
 	return a.do(a.browser(), http.MethodPost, path, form, header...)
 }
 
-// wantFault checks an error of RFC 6749 §5.2.
-func wantFault(t *testing.T, v reply, status int, code authserver.Code) {
+// wantOAuthError checks an error of RFC 6749 §5.2.
+func wantOAuthError(t *testing.T, v reply, status int, code authserver.Code) {
 	t.Helper()
-	machineError(t, v, status, string(code))
+	wantJSONError(t, v, status, string(code))
 	if v.header.Get("Pragma") != "no-cache" {
 		t.Errorf("headers %v", v.header)
 	}
@@ -101,7 +101,7 @@ func wantFault(t *testing.T, v reply, status int, code authserver.Code) {
 
 // TestOAuth_clientCredentials: a stock client gets a token, either way, and the token opens the directory.
 func TestOAuth_clientCredentials(t *testing.T) {
-	a := newAuthority(t)
+	a := newOAuthEnv(t)
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
 		t.Run(name, func(t *testing.T) {
 			config := clientcredentials.Config{
@@ -114,13 +114,13 @@ func TestOAuth_clientCredentials(t *testing.T) {
 			if left := time.Until(token.Expiry); token.Type() != "Bearer" || token.RefreshToken != "" || left < 59*time.Minute || left > time.Hour {
 				t.Errorf("a %s token for %s", token.Type(), left)
 			}
-			if status := a.users(config.Client(a.context())); status != http.StatusOK {
+			if status := a.listUsers(config.Client(a.context())); status != http.StatusOK {
 				t.Errorf("SCIM answers %d", status)
 			}
 		})
 	}
 	_, err := (&clientcredentials.Config{ClientID: string(a.client), ClientSecret: "no", TokenURL: a.server.URL + "/oauth/token"}).Token(a.context())
-	if fault, ok := errors.AsType[*oauth2.RetrieveError](err); !ok || fault.ErrorCode != "invalid_client" {
+	if retrieveErr, ok := errors.AsType[*oauth2.RetrieveError](err); !ok || retrieveErr.ErrorCode != "invalid_client" {
 		t.Errorf("a wrong secret: %v", err)
 	}
 }
@@ -128,7 +128,7 @@ func TestOAuth_clientCredentials(t *testing.T) {
 // TestOAuth_authorizationCode: a stock client sends the owner's browser, gets a code on one node, changes it for tokens on
 // another, refreshes, and revokes.
 func TestOAuth_authorizationCode(t *testing.T) {
-	a := newAuthority(t)
+	a := newOAuthEnv(t)
 	config, verifier, browser := a.config(), oauth2.GenerateVerifier(), a.browser()
 	page := a.get(browser, config.AuthCodeURL("state &<>", oauth2.S256ChallengeOption(verifier)))
 	if page.status != http.StatusOK || !strings.Contains(page.body, "Connect Okta &lt;i&gt;?") || !strings.Contains(page.body, "Acme &amp; &lt;Sons&gt;") {
@@ -137,13 +137,13 @@ func TestOAuth_authorizationCode(t *testing.T) {
 	if policy := page.header.Get("Content-Security-Policy"); !strings.Contains(policy, "frame-ancestors 'none'") {
 		t.Errorf("policy %q", policy)
 	}
-	form := hidden(page.body)
+	form := hiddenFields(page.body)
 	form.Set(oauth.FieldApproval, "wrong")
-	again := a.do(browser, http.MethodPost, "/oauth/authorize", form)
-	if again.status != http.StatusForbidden || !strings.Contains(again.body, "not accepted") {
-		t.Errorf("a wrong approval: %d\n%s", again.status, again.body)
+	rejected := a.do(browser, http.MethodPost, "/oauth/authorize", form)
+	if rejected.status != http.StatusForbidden || !strings.Contains(rejected.body, "not accepted") {
+		t.Errorf("a wrong approval: %d\n%s", rejected.status, rejected.body)
 	}
-	form = hidden(again.body)
+	form = hiddenFields(rejected.body)
 	form.Set(oauth.FieldApproval, a.approve())
 	if foreign := a.do(browser, http.MethodPost, "/oauth/authorize", form, "Sec-Fetch-Site", "cross-site"); foreign.status != http.StatusForbidden {
 		t.Errorf("another site's form: %d", foreign.status)
@@ -158,41 +158,41 @@ func TestOAuth_authorizationCode(t *testing.T) {
 		t.Errorf("answer %s", location)
 	}
 
-	a.turn.Store(1)
+	a.activeNode.Store(1)
 	token, err := config.Exchange(a.context(), query.Get("code"), oauth2.VerifierOption(verifier))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if status := a.users(config.Client(a.context(), token)); status != http.StatusOK {
+	if status := a.listUsers(config.Client(a.context(), token)); status != http.StatusOK {
 		t.Errorf("SCIM answers %d", status)
 	}
-	a.ledger.Advance(oauth.AccessLife)
-	old := a.users(oauth2.NewClient(a.context(), oauth2.StaticTokenSource(token)))
+	a.ledger.Advance(oauth.AccessTokenTTL)
+	old := a.listUsers(oauth2.NewClient(a.context(), oauth2.StaticTokenSource(token)))
 	token.Expiry = time.Now()
 	fresh := config.Client(a.context(), token)
-	if status := a.users(fresh); status != http.StatusOK || old != http.StatusUnauthorized {
+	if status := a.listUsers(fresh); status != http.StatusOK || old != http.StatusUnauthorized {
 		t.Errorf("after an hour SCIM answers %d, refreshed %d", old, status)
 	}
-	gone := a.post("/oauth/revoke", url.Values{
+	revoked := a.post("/oauth/revoke", url.Values{
 		"token": {token.RefreshToken}, "client_id": {string(a.client)}, "client_secret": {oauthSecret},
 	})
-	if status := a.users(fresh); gone.status != http.StatusOK || gone.body != "" || status != http.StatusUnauthorized {
-		t.Errorf("the revocation answers %d %q, SCIM then %d", gone.status, gone.body, status)
+	if status := a.listUsers(fresh); revoked.status != http.StatusOK || revoked.body != "" || status != http.StatusUnauthorized {
+		t.Errorf("the revocation answers %d %q, SCIM then %d", revoked.status, revoked.body, status)
 	}
 }
 
-// TestOAuth_errorPages: the person hears what the client may not.
-func TestOAuth_errorPages(t *testing.T) {
-	a := newAuthority(t)
+// TestOAuth_redirectsErrorsOnlyToRegisteredURI: the person hears what the client may not.
+func TestOAuth_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
+	a := newOAuthEnv(t)
 	config := a.config()
 	config.RedirectURL = "https://evil.example/"
 	page := a.get(a.browser(), config.AuthCodeURL("x"))
 	if page.status != http.StatusBadRequest || page.header.Get("Location") != "" || strings.Contains(page.body, "evil.example") {
 		t.Errorf("a foreign redirect URI: %d\n%s", page.status, page.body)
 	}
-	told := a.get(a.browser(), a.config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
-	if location := told.header.Get("Location"); told.status != http.StatusSeeOther || !strings.Contains(location, "error=unsupported_response_type") {
-		t.Errorf("%d to %q", told.status, location)
+	redirect := a.get(a.browser(), a.config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
+	if location := redirect.header.Get("Location"); redirect.status != http.StatusSeeOther || !strings.Contains(location, "error=unsupported_response_type") {
+		t.Errorf("%d to %q", redirect.status, location)
 	}
 	form := url.Values{"client_id": {string(a.client)}, "response_type": {"code"}, oauth.FieldDeny: {"1"}, "state": {"s"}}
 	denied := a.do(a.browser(), http.MethodPost, "/oauth/authorize", form)
@@ -202,11 +202,11 @@ func TestOAuth_errorPages(t *testing.T) {
 }
 
 func TestOAuth_tokenErrors(t *testing.T) {
-	a := newAuthority(t)
+	a := newOAuthEnv(t)
 	good := url.Values{"grant_type": {"client_credentials"}, "client_id": {string(a.client)}, "client_secret": {oauthSecret}}
 	wrong := url.Values{"grant_type": {"client_credentials"}, "client_id": {string(a.client)}, "client_secret": {"x"}}
 	for name, c := range map[string]struct {
-		answer reply
+		resp   reply
 		status int
 		code   authserver.Code
 	}{
@@ -220,30 +220,30 @@ func TestOAuth_tokenErrors(t *testing.T) {
 		"revoke as a nobody":  {a.post("/oauth/revoke", url.Values{"token": {"x"}}), http.StatusUnauthorized, authserver.CodeInvalidClient},
 		"revoke without what": {a.post("/oauth/revoke", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
 	} {
-		t.Run(name, func(t *testing.T) { wantFault(t, c.answer, c.status, c.code) })
+		t.Run(name, func(t *testing.T) { wantOAuthError(t, c.resp, c.status, c.code) })
 	}
-	a.ledger.Cut(true)
+	a.ledger.SetUnavailable(true)
 	cut := a.post("/oauth/token", good)
 	if cut.header.Get("Retry-After") == "" {
 		t.Error("a node that is cut off does not say when to come back")
 	}
-	wantFault(t, cut, http.StatusServiceUnavailable, "temporarily_unavailable")
+	wantOAuthError(t, cut, http.StatusServiceUnavailable, "temporarily_unavailable")
 	if got := a.do(a.browser(), http.MethodGet, "/oauth/token", nil); got.status != http.StatusMethodNotAllowed {
 		t.Errorf("GET answers %d", got.status)
 	}
 }
 
-// TestOAuth_metadata: what the document names is there.
-func TestOAuth_metadata(t *testing.T) {
-	a := newAuthority(t)
-	answer := a.get(a.browser(), "/.well-known/oauth-authorization-server")
+// TestOAuth_metadataEndpointsExist: what the document names is there.
+func TestOAuth_metadataEndpointsExist(t *testing.T) {
+	a := newOAuthEnv(t)
+	resp := a.get(a.browser(), "/.well-known/oauth-authorization-server")
 	var doc oauth.Metadata
-	if err := json.Unmarshal([]byte(answer.body), &doc); err != nil || answer.status != http.StatusOK || doc.Issuer != a.server.URL {
-		t.Fatalf("%d %s", answer.status, answer.body)
+	if err := json.Unmarshal([]byte(resp.body), &doc); err != nil || resp.status != http.StatusOK || doc.Issuer != a.server.URL {
+		t.Fatalf("%d %s", resp.status, resp.body)
 	}
 	for _, endpoint := range []string{doc.AuthorizationEndpoint, doc.TokenEndpoint, doc.RevocationEndpoint} {
-		if found := a.do(a.browser(), http.MethodPost, endpoint, nil); found.status == http.StatusNotFound || found.status == http.StatusMethodNotAllowed {
-			t.Errorf("%s answers %d", endpoint, found.status)
+		if got := a.do(a.browser(), http.MethodPost, endpoint, nil); got.status == http.StatusNotFound || got.status == http.StatusMethodNotAllowed {
+			t.Errorf("%s answers %d", endpoint, got.status)
 		}
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"domicile/httpapi/openapi"
 )
 
-// describe writes the OpenAPI document of the routes that have an operation.
-func describe(routes []route, region directory.Region) ([]byte, error) {
+// buildOpenAPI writes the OpenAPI document of the routes that have an operation.
+func buildOpenAPI(routes []route, region directory.Region) ([]byte, error) {
 	var described []*openapi.Route
 	for _, r := range routes {
 		if r.doc != nil {

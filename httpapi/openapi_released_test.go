@@ -23,9 +23,9 @@ func releasedContract(t *testing.T, version string) contract {
 	return readContract(t, text)
 }
 
-func presentContract(t *testing.T) contract {
+func currentContract(t *testing.T) contract {
 	t.Helper()
-	doc, _ := document(t)
+	doc, _ := buildOpenAPIDocument(t)
 	text, err := json.Marshal(doc)
 	if err != nil {
 		t.Fatal(err)
@@ -45,25 +45,25 @@ func lastRelease(t *testing.T) string {
 	return version
 }
 
-// TestOpenAPI_onlyGrows compares with the document of the last release: what a client may rely on is there, with the same type, and its
+// TestOpenAPI_isBackwardCompatible compares with the document of the last release: what a client may rely on is there, with the same type, and its
 // requests need nothing more. The commit that drops -dev from the version must save its own document for the next comparison.
-func TestOpenAPI_onlyGrows(t *testing.T) {
-	released, today := releasedContract(t, lastRelease(t)), presentContract(t)
+func TestOpenAPI_isBackwardCompatible(t *testing.T) {
+	released, current := releasedContract(t, lastRelease(t)), currentContract(t)
 	if version := release.Version(); !strings.Contains(version, "-dev") {
-		if saved := releasedContract(t, version); !maps.Equal(saved.offers, today.offers) || !maps.Equal(saved.needs, today.needs) {
+		if saved := releasedContract(t, version); !maps.Equal(saved.provided, current.provided) || !maps.Equal(saved.required, current.required) {
 			t.Errorf("the document that was saved for %s is not the present one; save it again", version)
 		}
 	}
-	if len(released.offers) < 1000 {
-		t.Errorf("the released document offers only %d things", len(released.offers))
+	if len(released.provided) < 1000 {
+		t.Errorf("the released document offers only %d things", len(released.provided))
 	}
-	for _, line := range slices.Sorted(maps.Keys(released.offers)) {
-		if !today.offers[line] {
+	for _, line := range slices.Sorted(maps.Keys(released.provided)) {
+		if !current.provided[line] {
 			t.Errorf("released, and gone or changed: %s", line)
 		}
 	}
-	for _, line := range slices.Sorted(maps.Keys(today.needs)) {
-		if released.offers[today.needs[line]] && released.needs[line] == "" {
+	for _, line := range slices.Sorted(maps.Keys(current.required)) {
+		if released.provided[current.required[line]] && released.required[line] == "" {
 			t.Errorf("released clients do not send it: %s", line)
 		}
 	}
@@ -71,38 +71,38 @@ func TestOpenAPI_onlyGrows(t *testing.T) {
 
 // contract is what a document says of the operations, a line for each thing.
 type contract struct {
-	schemas map[string]described
-	offers  map[string]bool   // "get /api/v1/members: response 200.members[].id is string"
-	needs   map[string]string // "post /api/v1/organizations: request.slug", and what it is a part of
+	schemas  map[string]contractSchema
+	provided map[string]bool   // "get /api/v1/members: response 200.members[].id is string"
+	required map[string]string // "post /api/v1/organizations: request.slug", and what it is a part of
 }
 
-// described is a schema.
-type described struct {
+// contractSchema is a schema.
+type contractSchema struct {
 	Reference  string `json:"$ref"`
 	Type       any
 	Enum       []string
-	Items      *described
-	Properties map[string]described
+	Items      *contractSchema
+	Properties map[string]contractSchema
 	Required   []string
 }
 
-// content is a body in each of its media types.
-type content struct {
-	Content map[string]struct{ Schema described }
+// contractBody is a body in each of its media types.
+type contractBody struct {
+	Content map[string]struct{ Schema contractSchema }
 }
 
 func readContract(t *testing.T, text []byte) contract {
 	t.Helper()
 	var doc struct {
-		Components struct{ Schemas map[string]described }
+		Components struct{ Schemas map[string]contractSchema }
 		Paths      map[string]map[string]struct {
 			Parameters []struct {
 				In, Name string
 				Required bool
-				Schema   described
+				Schema   contractSchema
 			}
-			RequestBody content
-			Responses   map[string]content
+			RequestBody contractBody
+			Responses   map[string]contractBody
 		}
 	}
 	if err := json.Unmarshal(text, &doc); err != nil {
@@ -112,12 +112,12 @@ func readContract(t *testing.T, text []byte) contract {
 	for url, methods := range doc.Paths {
 		for method, operation := range methods {
 			name := method + " " + url
-			c.offers[name] = true
+			c.provided[name] = true
 			for _, parameter := range operation.Parameters {
-				place := name + ": " + parameter.In + " " + parameter.Name
-				c.add(place, parameter.Schema)
+				location := name + ": " + parameter.In + " " + parameter.Name
+				c.add(location, parameter.Schema)
 				if parameter.Required {
-					c.needs[place] = name
+					c.required[location] = name
 				}
 			}
 			for _, body := range operation.RequestBody.Content {
@@ -134,24 +134,24 @@ func readContract(t *testing.T, text []byte) contract {
 }
 
 // add notes what a schema says of a place and of all that is in it.
-func (c contract) add(place string, schema described) {
+func (c contract) add(location string, schema contractSchema) {
 	if schema.Reference != "" {
 		schema = c.schemas[path.Base(schema.Reference)]
 	}
 	kind, _ := json.Marshal(schema.Type)
-	c.offers[place], c.offers[place+" is "+string(kind)] = true, true
+	c.provided[location], c.provided[location+" is "+string(kind)] = true, true
 	for _, value := range schema.Enum {
-		c.offers[place+" may be "+value] = true
+		c.provided[location+" may be "+value] = true
 	}
 	if schema.Items != nil {
-		c.add(place+"[]", *schema.Items)
+		c.add(location+"[]", *schema.Items)
 	}
 	for name, property := range schema.Properties {
-		c.add(place+"."+name, property)
+		c.add(location+"."+name, property)
 	}
-	if strings.Contains(place, ": request") {
+	if strings.Contains(location, ": request") {
 		for _, name := range schema.Required {
-			c.needs[place+"."+name] = place
+			c.required[location+"."+name] = location
 		}
 	}
 }

@@ -14,18 +14,18 @@ import (
 	"domicile/fsm/directory"
 )
 
-var writeTo = flag.String("openapi", "", "file to write the OpenAPI document to, for make openapi")
+var openAPIOutput = flag.String("openapi", "", "file to write the OpenAPI document to, for make openapi")
 
-// document is the OpenAPI document of the registered routes, and those routes.
-func document(t *testing.T) (map[string]any, []route) {
+// buildOpenAPIDocument is the OpenAPI document of the registered routes, and those routes.
+func buildOpenAPIDocument(t *testing.T) (map[string]any, []route) {
 	t.Helper()
 	routes := new(server).routes()
-	raw, err := describe(routes, directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"})
+	raw, err := buildOpenAPI(routes, directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *writeTo != "" {
-		if err := os.WriteFile(*writeTo, raw, 0o644); err != nil {
+	if *openAPIOutput != "" {
+		if err := os.WriteFile(*openAPIOutput, raw, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -37,7 +37,7 @@ func document(t *testing.T) (map[string]any, []route) {
 }
 
 func TestOpenAPI_isTheRoutes(t *testing.T) {
-	doc, routes := document(t)
+	doc, routes := buildOpenAPIDocument(t)
 	described := make(map[string]bool)
 	for path, item := range doc["paths"].(map[string]any) {
 		for method := range item.(map[string]any) {
@@ -50,10 +50,10 @@ func TestOpenAPI_isTheRoutes(t *testing.T) {
 		if strings.HasPrefix(path, apiRoot) {
 			registered[r.method+" "+path] = true
 		}
-		if slices.Contains([]*class{classAdmin, classAdminLarge, classAPI, classBackup, classArchive, classEvents}, r.class) != strings.HasPrefix(path, apiRoot) {
+		if slices.Contains([]*routeClass{classAdmin, classAdminLarge, classAPI, classBackup, classArchive, classEvents}, r.class) != strings.HasPrefix(path, apiRoot) {
 			t.Errorf("%s %s is of class %s", r.method, path, r.class.name)
 		}
-		if r.doc != nil && r.doc.Public() != (r.class == classAPI) {
+		if r.doc != nil && r.doc.IsPublic() != (r.class == classAPI) {
 			t.Errorf("%s %s: the document and the class differ on the token", r.method, path)
 		}
 	}
@@ -63,7 +63,7 @@ func TestOpenAPI_isTheRoutes(t *testing.T) {
 }
 
 // The manual lists every path with its methods.
-func TestOpenAPI_isInTheManual(t *testing.T) {
+func TestOpenAPI_matchesManual(t *testing.T) {
 	page, err := os.ReadFile("../docs/api.md")
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +73,7 @@ func TestOpenAPI_isInTheManual(t *testing.T) {
 		listed["/api/v1"+row[1]] = row[2]
 	}
 	described := make(map[string]string)
-	doc, _ := document(t)
+	doc, _ := buildOpenAPIDocument(t)
 	for path, item := range doc["paths"].(map[string]any) {
 		var methods []string
 		for _, method := range []string{"get", "post", "put", "patch", "delete"} {
@@ -95,9 +95,9 @@ func TestOpenAPI_isInTheManual(t *testing.T) {
 	}
 }
 
-// TestOpenAPI_structure checks what OpenAPI 3.1 wants of a document.
-func TestOpenAPI_structure(t *testing.T) {
-	doc, _ := document(t)
+// TestOpenAPI_hasValidStructure checks what OpenAPI 3.1 wants of a document.
+func TestOpenAPI_hasValidStructure(t *testing.T) {
+	doc, _ := buildOpenAPIDocument(t)
 	if doc["openapi"] != "3.1.0" {
 		t.Errorf("openapi is %v", doc["openapi"])
 	}
@@ -123,27 +123,27 @@ func TestOpenAPI_structure(t *testing.T) {
 // TestOpenAPI_lint holds what Redocly and Spectral found where there is no Node.js to run them (make openapi): each operation says
 // who may ask, if only that anybody may, by schemes that there are, and has tags that the document knows.
 func TestOpenAPI_lint(t *testing.T) {
-	doc, _ := document(t)
+	doc, _ := buildOpenAPIDocument(t)
 	schemes := doc["components"].(map[string]any)["securitySchemes"].(map[string]any)
 	tags := make(map[any]bool)
 	for _, tag := range doc["tags"].([]any) {
 		tags[tag.(map[string]any)["name"]] = true
 	}
-	owners := 0
+	sessionOps := 0
 	for path, item := range doc["paths"].(map[string]any) {
 		for method, op := range item.(map[string]any) {
 			op := op.(map[string]any)
-			security, said := op["security"].([]any)
-			if !said {
+			security, ok := op["security"].([]any)
+			if !ok {
 				t.Errorf("%s %s does not say who may ask", method, path)
 			}
-			for _, way := range security {
-				for scheme := range way.(map[string]any) {
+			for _, requirement := range security {
+				for scheme := range requirement.(map[string]any) {
 					if schemes[scheme] == nil {
 						t.Errorf("%s %s: there is no scheme %s", method, path, scheme)
 					}
 					if scheme == "session" {
-						owners++
+						sessionOps++
 					}
 				}
 			}
@@ -157,8 +157,8 @@ func TestOpenAPI_lint(t *testing.T) {
 			}
 		}
 	}
-	if owners < 30 {
-		t.Errorf("only %d operations are open to a session", owners)
+	if sessionOps < 30 {
+		t.Errorf("only %d operations are open to a session", sessionOps)
 	}
 }
 
@@ -187,11 +187,11 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 		t.Errorf("%s: %d path parameters, want %d", id, given, wanted)
 	}
 	_, hasBody := op["requestBody"]
-	order := slices.ContainsFunc([]string{"/transfer", "/verify", "/approvals", "{user}/restore", "/replay", "/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze", "/reseal", "/backups",
+	isAction := slices.ContainsFunc([]string{"/transfer", "/verify", "/approvals", "{user}/restore", "/replay", "/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze", "/reseal", "/backups",
 		"/allow", "/keep", "/directory-sync/request", "{connection}/enable", "{connection}/disable", "{webhook}/test", "/console-links", "/directory-sync/withdraw", "/directory-sync/activate"}, func(suffix string) bool {
 		return strings.HasSuffix(path, suffix) // is told, with nothing to say
 	})
-	if takesBody := method == "post" && !order || method == "put" || method == "patch"; hasBody != takesBody {
+	if takesBody := method == "post" && !isAction || method == "put" || method == "patch"; hasBody != takesBody {
 		t.Errorf("%s: a body: %t", id, hasBody)
 	}
 	success := false
@@ -226,13 +226,13 @@ func walkReferences(t *testing.T, v any, components map[string]any) {
 	}
 }
 
-func TestRefusals_haveAVerdict(t *testing.T) {
+func TestErrorKinds_haveStatusAndTitle(t *testing.T) {
 	for kind := directory.KindInternal; kind <= directory.KindReplayed; kind++ {
-		if v := verdicts[kind]; v.status < 400 || v.title == "" {
+		if v := statusByKind[kind]; v.status < 400 || v.title == "" {
 			t.Errorf("%s is %+v", kind, v)
 		}
 	}
-	if r := refusalOf(directory.Errorf(200, "f", "d")); r.status != http.StatusInternalServerError || r.detail == "d" {
+	if r := toHTTPError(directory.Errorf(200, "f", "d")); r.status != http.StatusInternalServerError || r.detail == "d" {
 		t.Errorf("an unknown kind is %+v", r)
 	}
 }

@@ -12,51 +12,51 @@ import (
 	"domicile/text/texttest"
 )
 
-// given is a text that some operation takes.
-type given struct {
+// stringInput is a text that some operation takes.
+type stringInput struct {
 	operation string
 	path      []string // of the objects and lists around it, and its own name
 	schema    *openapi.Schema
-	several   bool // it is in a list
+	inArray   bool // it is in a list
 }
 
-// textsOf finds the texts within a schema.
-func textsOf(operation string, s *openapi.Schema, path []string) (all []given) {
+// findStringInputs finds the texts within a schema.
+func findStringInputs(operation string, s *openapi.Schema, path []string) (all []stringInput) {
 	if s.Open { // its members are checked elsewhere
 		return nil
 	}
 	for name, property := range s.Properties {
-		below := append(append([]string{}, path...), name)
+		fieldPath := append(append([]string{}, path...), name)
 		item := property
 		if property.Items != nil {
 			item = property.Items
 		}
 		switch {
 		case len(item.Properties) > 0 && property.Items != nil:
-			all = append(all, textsOf(operation, item, append(below, "[]"))...)
+			all = append(all, findStringInputs(operation, item, append(fieldPath, "[]"))...)
 		case len(item.Properties) > 0:
-			all = append(all, textsOf(operation, item, below)...)
+			all = append(all, findStringInputs(operation, item, fieldPath)...)
 		case len(item.Type) > 0 && item.Type[0] == "string":
-			all = append(all, given{operation, below, item, property.Items != nil})
+			all = append(all, stringInput{operation, fieldPath, item, property.Items != nil})
 		}
 	}
 	return all
 }
 
-// allTexts finds every text that the API takes, by its operations.
-func allTexts(t *testing.T) []given {
+// allStringInputs finds every text that the API takes, by its operations.
+func allStringInputs(t *testing.T) []stringInput {
 	t.Helper()
-	var all []given
+	var all []stringInput
 	for _, r := range (&server{Deps: Deps{Phone: new(phone.Service)}}).routes() {
 		if r.doc == nil {
 			continue
 		}
 		if r.doc.Request != nil {
-			all = append(all, textsOf(r.doc.ID, r.doc.Request, nil)...)
+			all = append(all, findStringInputs(r.doc.ID, r.doc.Request, nil)...)
 		}
 		for _, p := range r.doc.Query {
 			query := &openapi.Schema{Properties: map[string]*openapi.Schema{p.Name: p.Schema}}
-			all = append(all, textsOf(r.doc.ID, query, nil)...)
+			all = append(all, findStringInputs(r.doc.ID, query, nil)...)
 		}
 	}
 	if len(all) < 200 {
@@ -65,13 +65,13 @@ func allTexts(t *testing.T) []given {
 	return all
 }
 
-// send has an operation read a text at its place, and returns what it understood, or Refused.
-func (g *given) send(t *testing.T, typed string) string {
+// decode has an operation read a text at its place, and returns what it understood, or Refused.
+func (g *stringInput) decode(t *testing.T, input string) string {
 	t.Helper()
 	schema := g.schema
-	var body any = typed
-	if g.several {
-		schema, body = &openapi.Schema{Type: openapi.Types{"array"}, Items: schema}, []string{typed}
+	var body any = input
+	if g.inArray {
+		schema, body = &openapi.Schema{Type: openapi.Types{"array"}, Items: schema}, []string{input}
 	}
 	for i := len(g.path) - 1; i >= 0; i-- {
 		if g.path[i] == "[]" {
@@ -85,38 +85,38 @@ func (g *given) send(t *testing.T, typed string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var read any
-	if err := schema.Decode(raw, &read); err != nil {
+	var decoded any
+	if err := schema.Decode(raw, &decoded); err != nil {
 		if e, ok := errors.AsType[*directory.Error](err); !ok || e.Kind != directory.KindInvalid || !strings.HasPrefix(e.Field, g.path[0]) {
-			t.Errorf("%s: %q in %v: %v", g.operation, typed, g.path, err)
+			t.Errorf("%s: %q in %v: %v", g.operation, input, g.path, err)
 		}
-		return texttest.Refused
+		return texttest.Rejected
 	}
-	var meant []string
-	collect(read, &meant)
-	return strings.Join(meant, " | ")
+	var values []string
+	collectStrings(decoded, &values)
+	return strings.Join(values, " | ")
 }
 
-func collect(v any, texts *[]string) {
+func collectStrings(v any, out *[]string) {
 	switch v := v.(type) {
 	case string:
-		*texts = append(*texts, v)
+		*out = append(*out, v)
 	case []any:
-		for _, one := range v {
-			collect(one, texts)
+		for _, item := range v {
+			collectStrings(item, out)
 		}
 	case map[string]any:
-		for _, one := range v {
-			collect(one, texts)
+		for _, item := range v {
+			collectStrings(item, out)
 		}
 	}
 }
 
-// TestField_typed02_everyOperationReadsTexts goes through every text that an operation takes, in a body or a query: its field names its kind,
+// TestAPI_everyStringInputIsNormalized goes through every text that an operation takes, in a body or a query: its field names its kind,
 // and what people write is read as they meant it.
-func TestField_typed02_everyOperationReadsTexts(t *testing.T) {
+func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 	kinds := make(map[string]int)
-	for _, g := range allTexts(t) {
+	for _, g := range allStringInputs(t) {
 		if len(g.schema.Enum) > 0 || g.schema.Format == "date-time" { // which are kinds, too
 			kinds["choice or time"]++
 			continue
@@ -126,12 +126,12 @@ func TestField_typed02_everyOperationReadsTexts(t *testing.T) {
 			continue
 		}
 		kinds[g.schema.Text]++
-		for typed, meant := range texttest.Spellings[g.schema.Text] {
-			if !g.several && strings.Contains(meant, " | ") || g.schema.MaxLength > 0 && len(meant) > g.schema.MaxLength && !g.several {
-				meant = texttest.Refused // one is wanted, or a shorter one
+		for input, want := range texttest.Spellings[g.schema.Text] {
+			if !g.inArray && strings.Contains(want, " | ") || g.schema.MaxLength > 0 && len(want) > g.schema.MaxLength && !g.inArray {
+				want = texttest.Rejected // one is wanted, or a shorter one
 			}
-			if got := g.send(t, typed); got != meant {
-				t.Errorf("%s: %q in %s was read as %q, want %q", g.operation, typed, strings.Join(g.path, "."), got, meant)
+			if got := g.decode(t, input); got != want {
+				t.Errorf("%s: %q in %s was read as %q, want %q", g.operation, input, strings.Join(g.path, "."), got, want)
 			}
 		}
 	}

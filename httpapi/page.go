@@ -12,16 +12,16 @@ import (
 	"domicile/oidc"
 )
 
-// pagePolicy lets a page show our style sheet and mark and send forms, and nothing else: no script at all, but for our own
-// file on the few pages that ask the browser for a passkey (policyOf adds that). Browsers hold a redirect that answers a form
+// defaultPageCSP lets a page show our style sheet and mark and send forms, and nothing else: no script at all, but for our own
+// file on the few pages that ask the browser for a passkey (pageCSP adds that). Browsers hold a redirect that answers a form
 // against form-action, and the answer to the sign-in form leads to an identity provider: anywhere on https, and in dev on
 // http.
-func (a *server) pagePolicy() string {
-	return policyWith("form-action 'self' " + strings.Join(a.formSchemes(), " ") + "; ")
+func (a *server) defaultPageCSP() string {
+	return buildCSP("form-action 'self' " + strings.Join(a.formSchemes(), " ") + "; ")
 }
 
-func policyWith(forms string) string {
-	return "default-src 'none'; style-src 'self'; img-src 'self'; " + forms + "frame-ancestors 'none'; base-uri 'none'"
+func buildCSP(formAction string) string {
+	return "default-src 'none'; style-src 'self'; img-src 'self'; " + formAction + "frame-ancestors 'none'; base-uri 'none'"
 }
 
 func (a *server) formSchemes() []string {
@@ -31,17 +31,17 @@ func (a *server) formSchemes() []string {
 	return []string{"https:"}
 }
 
-// policyOf is pagePolicy for one page. The redirects after a form of the sign-in or sign-out may end at a mobile or desktop application.
+// pageCSP is defaultPageCSP for one page. The redirects after a form of the sign-in or sign-out may end at a mobile or desktop application.
 // Where there is one, these pages go without form-action: a list of all schemes could outgrow a header, and would stop no more than
 // "https:" does.
-func (a *server) policyOf(c *gin.Context, page ui.Page) string {
-	policy := a.pagePolicy()
-	if _, live := page.(ui.Console); live {
+func (a *server) pageCSP(c *gin.Context, page ui.Page) string {
+	policy := a.defaultPageCSP()
+	if _, isConsole := page.(ui.Console); isConsole {
 		policy += "; connect-src 'self'" // it fetches itself anew
-	} else if a.Apps != nil && a.Apps.LeadsBeyond(c.Request.Context(), a.formSchemes()) {
-		policy = policyWith("")
+	} else if a.Apps != nil && a.Apps.UsesOtherSchemes(c.Request.Context(), a.formSchemes()) {
+		policy = buildCSP("")
 	}
-	if ui.Scripted(page) {
+	if ui.UsesScript(page) {
 		policy += "; script-src 'self'"
 	}
 	return policy
@@ -51,51 +51,51 @@ func (a *server) frame(title string) ui.Frame {
 	return ui.Frame{Title: title, Region: a.Region.Name, Brand: a.Brand(), Dev: a.Dev}
 }
 
-// show answers with a page.
-func (a *server) show(c *gin.Context, status int, page ui.Page) error {
+// render answers with a page.
+func (a *server) render(c *gin.Context, status int, page ui.Page) error {
 	var body bytes.Buffer
-	if err := a.pages.Render(&body, a.language(c), a.branded(c, page)); err != nil {
+	if err := a.pages.Render(&body, a.language(c), a.applyBrand(c, page)); err != nil {
 		return err
 	}
 	h := c.Writer.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Security-Policy", a.policyOf(c, page))
+	h.Set("Content-Security-Policy", a.pageCSP(c, page))
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	c.Writer.WriteHeader(status)
 	_, _ = c.Writer.Write(body.Bytes()) // a lost client is nobody's error
 	return nil
 }
 
-// unavailable says that this node cannot know who is signed in. With again, the page asks once more by itself: only where
+// renderUnavailable says that this node cannot know who is signed in. With again, the page asks once more by itself: only where
 // asking changes nothing.
-func (a *server) unavailable(c *gin.Context, again bool) error {
+func (a *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 	h := c.Writer.Header()
-	h.Set("Retry-After", retryPage)
-	if again {
-		h.Set("Refresh", retryPage)
+	h.Set("Retry-After", pageRetrySeconds)
+	if autoRetry {
+		h.Set("Refresh", pageRetrySeconds)
 	}
 	page := ui.Message{
 		Frame: a.frame("Temporarily unavailable"), Tone: ui.ToneTrouble, Heading: "Temporarily unavailable",
 		Text: "The service cannot respond right now. This usually takes a few seconds. You are still signed in.",
 	}
-	page.Action, page.Link = "Try again", oidc.ReturnTo(c.Request.URL.EscapedPath())
-	if again {
-		page.Advice, page.Link = "This page retries automatically.", oidc.ReturnTo(c.Request.URL.RequestURI())
+	page.Action, page.Link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
+	if autoRetry {
+		page.Advice, page.Link = "This page retries automatically.", oidc.SanitizeReturnTo(c.Request.URL.RequestURI())
 	}
-	return a.show(c, http.StatusServiceUnavailable, page)
+	return a.render(c, http.StatusServiceUnavailable, page)
 }
 
-// refuseForm answers a form that another site sent, or that cannot be read.
-func (a *server) refuseForm(c *gin.Context) error {
-	return a.show(c, http.StatusForbidden, ui.Message{
+// rejectCrossOriginForm answers a form that another site sent, or that cannot be read.
+func (a *server) rejectCrossOriginForm(c *gin.Context) error {
+	return a.render(c, http.StatusForbidden, ui.Message{
 		Frame: a.frame("Not accepted"), Tone: ui.ToneTrouble, Heading: "This form was not accepted",
 		Text: "It was not sent from one of our pages.", Action: "Go to sign-in", Link: pathLogin,
 	})
 }
 
-// sameOrigin reports whether a request that changes something comes from one of our own pages. Browsers say so themselves
+// isSameOrigin reports whether a request that changes something comes from one of our own pages. Browsers say so themselves
 // (Fetch Metadata); older ones send an Origin. A client without either is no browser, and brings no cookies of a victim.
-func (a *server) sameOrigin(r *http.Request) bool {
+func (a *server) isSameOrigin(r *http.Request) bool {
 	if site := r.Header.Get("Sec-Fetch-Site"); site != "" {
 		return site == "same-origin" || site == "none"
 	}
@@ -127,8 +127,8 @@ func redirect(c *gin.Context, path string) error {
 	return nil
 }
 
-// asset answers GET /static/:file.
-func (a *server) asset(c *gin.Context) error {
+// getAsset answers GET /static/:file.
+func (a *server) getAsset(c *gin.Context) error {
 	asset, ok := a.pages.Asset(c.Param("file"))
 	if !ok {
 		asset, ok = a.Brand().Asset(c.Param("file"))
@@ -139,7 +139,7 @@ func (a *server) asset(c *gin.Context) error {
 // sendAsset answers with an asset, if it was found. A name contains the hash of its content, so browsers need not ask again.
 func sendAsset(c *gin.Context, asset ui.Asset, found bool) error {
 	if !found {
-		return statusRefusal(http.StatusNotFound)
+		return routingError(http.StatusNotFound)
 	}
 	h := c.Writer.Header()
 	h.Set("Content-Type", asset.ContentType)

@@ -14,8 +14,8 @@ import (
 	"domicile/scim"
 )
 
-// refusal is an error on its way out: what the caller may know of it.
-type refusal struct {
+// httpError is an error on its way out: what the caller may know of it.
+type httpError struct {
 	status     int
 	kind       directory.Kind // 0 where HTTP itself refuses (405, 415)
 	title      string
@@ -31,35 +31,35 @@ type refusal struct {
 }
 
 // Error implements error.
-func (r *refusal) Error() string { return r.title + ": " + r.detail }
+func (r *httpError) Error() string { return r.title + ": " + r.detail }
 
 // Unwrap returns the cause.
-func (r *refusal) Unwrap() error { return r.cause }
+func (r *httpError) Unwrap() error { return r.cause }
 
 // translate returns the detail as a sentence in the reader's language.
-func (r *refusal) translate(l *ui.Language) string {
+func (r *httpError) translate(l *ui.Language) string {
 	if r.message.String() != r.detail { // The detail has no format, or was replaced.
-		return ui.Sentence(l.TranslateText(r.detail))
+		return ui.ToSentence(l.TranslateText(r.detail))
 	}
-	return ui.Sentence(l.Translate(r.message))
+	return ui.ToSentence(l.Translate(r.message))
 }
 
-// otherFaults returns what else is wrong with the request, as the API reports it.
-func (r *refusal) otherFaults() (faults []api.Fault) {
+// additionalErrors returns what else is wrong with the request, as the API reports it.
+func (r *httpError) additionalErrors() (errs []api.Fault) {
 	for _, other := range r.also {
-		faults = append(faults, api.Fault{Field: other.Field, Detail: other.Detail})
+		errs = append(errs, api.Fault{Field: other.Field, Detail: other.Detail})
 	}
-	return faults
+	return errs
 }
 
-// verdict is what a kind of error is in HTTP.
-type verdict struct {
+// errorStatus is what a kind of error is in HTTP.
+type errorStatus struct {
 	status int
 	title  string
 }
 
-// verdicts has a row per kind.
-var verdicts = map[directory.Kind]verdict{
+// statusByKind has a row per kind.
+var statusByKind = map[directory.Kind]errorStatus{
 	directory.KindInternal:        {http.StatusInternalServerError, "Internal error"},
 	directory.KindInvalid:         {http.StatusBadRequest, "Invalid request"},
 	directory.KindNotFound:        {http.StatusNotFound, "Not found"},
@@ -75,42 +75,42 @@ var verdicts = map[directory.Kind]verdict{
 	directory.KindMoved:           {http.StatusMisdirectedRequest, "Moved"},
 }
 
-// refusalOf translates any error once, for all protocols. What is not ours is a fault, whose text is never shown.
-func refusalOf(err error) *refusal {
-	if r, ok := errors.AsType[*refusal](err); ok {
+// toHTTPError translates any error once, for all protocols. What is not ours is a fault, whose text is never shown.
+func toHTTPError(err error) *httpError {
+	if r, ok := errors.AsType[*httpError](err); ok {
 		return r
 	}
 	if e, ok := errors.AsType[*openapi.StatusError](err); ok {
-		return &refusal{status: e.Status, title: http.StatusText(e.Status), detail: e.Detail}
+		return &httpError{status: e.Status, title: http.StatusText(e.Status), detail: e.Detail}
 	}
 	if e, ok := errors.AsType[*directory.Error](err); ok {
-		r := refusalOfKind(e)
-		if outdated, ok := errors.AsType[*api.Outdated](err); ok {
+		r := fromDirectoryError(e)
+		if outdated, ok := errors.AsType[*api.StalePreviewError](err); ok {
 			r.preview = &outdated.Preview
 		}
 		return r
 	}
 	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return refusalOfKind(directory.Errorf(directory.KindTooLarge, "", "the body must have at most %d bytes", tooLarge.Limit))
+		return fromDirectoryError(directory.Errorf(directory.KindTooLarge, "", "the body must have at most %d bytes", tooLarge.Limit))
 	}
 	switch {
 	case errors.Is(err, context.Canceled): // the client has gone; nobody reads this
-		return &refusal{status: http.StatusRequestTimeout, title: http.StatusText(http.StatusRequestTimeout)}
+		return &httpError{status: http.StatusRequestTimeout, title: http.StatusText(http.StatusRequestTimeout)}
 	case errors.Is(err, context.DeadlineExceeded):
-		return refusalOfKind(directory.Unavailable(time.Second, err, "the answer took too long"))
+		return fromDirectoryError(directory.Unavailable(time.Second, err, "the answer took too long"))
 	}
-	return refusalOfKind(&directory.Error{Kind: directory.KindInternal, Err: err})
+	return fromDirectoryError(&directory.Error{Kind: directory.KindInternal, Err: err})
 }
 
-func refusalOfKind(e *directory.Error) *refusal {
-	v, known := verdicts[e.Kind]
+func fromDirectoryError(e *directory.Error) *httpError {
+	v, known := statusByKind[e.Kind]
 	if !known {
-		e, v = &directory.Error{Kind: directory.KindInternal, Err: e}, verdicts[directory.KindInternal]
+		e, v = &directory.Error{Kind: directory.KindInternal, Err: e}, statusByKind[directory.KindInternal]
 	}
 	if e.Kind == directory.KindTooLarge && e.RetryAfter > 0 { // it was done too often
-		v = verdict{http.StatusTooManyRequests, http.StatusText(http.StatusTooManyRequests)}
+		v = errorStatus{http.StatusTooManyRequests, http.StatusText(http.StatusTooManyRequests)}
 	}
-	r := &refusal{
+	r := &httpError{
 		status: v.status, kind: e.Kind, title: v.title, field: e.Field, detail: e.Detail, message: e.Message(), also: e.Also,
 		retryAfter: e.RetryAfter, cause: e.Err,
 	}
@@ -123,24 +123,24 @@ func refusalOfKind(e *directory.Error) *refusal {
 	return r
 }
 
-// scimRefusalOf is refusalOf in the words of the SCIM service, which knows scimTypes and its clients' habits.
-func scimRefusalOf(err error) *refusal {
-	r := refusalOf(err)
+// toSCIMHTTPError is toHTTPError in the words of the SCIM service, which knows scimTypes and its clients' habits.
+func toSCIMHTTPError(err error) *httpError {
+	r := toHTTPError(err)
 	if r.kind == 0 || r.status == http.StatusRequestEntityTooLarge {
 		return r // what HTTP itself refuses
 	}
-	fault := scim.FaultOf(err)
-	r.status, r.scimType, r.detail, r.challenge = fault.Status, fault.ScimType, fault.Detail, fault.Challenge
-	r.retryAfter = time.Duration(fault.RetryAfter) * time.Second
-	if r.kind == directory.KindInternal && fault.Status != http.StatusInternalServerError {
-		r.kind, r.cause = kindOfStatus(fault.Status), nil // the engine's own refusal, not a fault of ours
+	scimErr := scim.ToError(err)
+	r.status, r.scimType, r.detail, r.challenge = scimErr.Status, scimErr.ScimType, scimErr.Detail, scimErr.Challenge
+	r.retryAfter = time.Duration(scimErr.RetryAfter) * time.Second
+	if r.kind == directory.KindInternal && scimErr.Status != http.StatusInternalServerError {
+		r.kind, r.cause = kindForStatus(scimErr.Status), nil // the engine's own refusal, not a fault of ours
 	}
 	return r
 }
 
-// kindOfStatus names a refusal that came without a kind, for the request event.
-func kindOfStatus(status int) directory.Kind {
-	for kind, v := range verdicts {
+// kindForStatus names a refusal that came without a kind, for the request event.
+func kindForStatus(status int) directory.Kind {
+	for kind, v := range statusByKind {
 		if v.status == status && kind != directory.KindExpired && kind != directory.KindReplayed {
 			return kind
 		}

@@ -16,14 +16,14 @@ import (
 // sentenceLike are the texts that people read on the pages for signing in: in the fields of package ui's structs, and as notices.
 var sentenceLike = regexp.MustCompile(`^[“%A-Z][^_/]*$`)
 
-// TestWords_areTranslated wants what this package says to people in every language.
-func TestWords_areTranslated(t *testing.T) {
+// TestPageStrings_areTranslated wants what this package says to people in every language.
+func TestPageStrings_areTranslated(t *testing.T) {
 	found := 0
 	uitest.Inspect(t, func(n ast.Node, at token.Position) bool {
 		check := func(e ast.Expr) {
-			if text, ok := uitest.Constant(e); ok && sentenceLike.MatchString(text) {
+			if text, ok := uitest.StringConstant(e); ok && sentenceLike.MatchString(text) {
 				found++
-				uitest.InEveryLanguage(t, at, text)
+				uitest.CheckTextTranslated(t, at, text)
 			}
 		}
 		switch n := n.(type) {
@@ -53,14 +53,14 @@ func TestWords_areTranslated(t *testing.T) {
 }
 
 // The page of a refusal has its heading and its text in every language.
-func TestRefusals_areTranslated(t *testing.T) {
-	all := []*refusal{statusRefusal(http.StatusNotFound), statusRefusal(http.StatusMethodNotAllowed)}
-	for kind := range verdicts {
-		all = append(all, refusalOf(directory.Errorf(kind, "", "there is no team %q", "x")))
+func TestErrorPages_areTranslated(t *testing.T) {
+	all := []*httpError{routingError(http.StatusNotFound), routingError(http.StatusMethodNotAllowed)}
+	for kind := range statusByKind {
+		all = append(all, toHTTPError(directory.Errorf(kind, "", "there is no team %q", "x")))
 	}
 	for _, r := range all {
-		uitest.InEveryLanguage(t, token.Position{Filename: "problem.go"}, r.title)
-		if german := ui.New().LanguageFor("de", ""); r.translate(german) == ui.Sentence(r.detail) {
+		uitest.CheckTextTranslated(t, token.Position{Filename: "problem.go"}, r.title)
+		if german := ui.New().LanguageFor("de", ""); r.translate(german) == ui.ToSentence(r.detail) {
 			t.Errorf("translations/de/api.json has no %q", r.detail)
 		}
 	}

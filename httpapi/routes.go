@@ -18,13 +18,13 @@ import (
 type route struct {
 	method  string
 	path    string
-	class   *class
+	class   *routeClass
 	handler handler
 	doc     *openapi.Route // what the OpenAPI document says; of every /api/v1 route, nil elsewhere
 }
 
-// class is what routes of one kind have in common.
-type class struct {
+// routeClass is what routes of one kind have in common.
+type routeClass struct {
 	name     string        // in metrics
 	protocol *protocol     // how errors are said
 	maxBody  int64         // bytes
@@ -33,22 +33,22 @@ type class struct {
 
 // The classes. Their timeouts are above the 5 s that a write waits for a leader.
 var (
-	classSCIM = &class{name: "scim", protocol: protocolSCIM, maxBody: 1 << 20, timeout: 20 * time.Second}
+	classSCIM = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 1 << 20, timeout: 20 * time.Second}
 	// What a SCIM read waits for, its confirmation, has a bound of its own; it is spared the timer.
-	classSCIMRead = &class{name: "scim", protocol: protocolSCIM, maxBody: 1 << 20}
-	classAdmin    = &class{name: "admin", protocol: protocolProblem, maxBody: 64 << 10, timeout: 20 * time.Second}
+	classSCIMRead = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 1 << 20}
+	classAdmin    = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 64 << 10, timeout: 20 * time.Second}
 	// What lists thousands of ids, or carries a document of its own.
-	classAdminLarge = &class{name: "admin", protocol: protocolProblem, maxBody: 1 << 20, timeout: 20 * time.Second}
-	classBackup     = &class{name: "backup", protocol: protocolProblem, maxBody: 0}
-	classArchive    = &class{name: "backup", protocol: protocolProblem, maxBody: 1 << 20}
-	classEvents     = &class{name: "events", protocol: protocolProblem, maxBody: 0}
-	classAPI        = &class{name: "api", protocol: protocolProblem, maxBody: 64 << 10, timeout: 10 * time.Second}
-	classSignIn     = &class{name: "signin", protocol: protocolPage, maxBody: 64 << 10, timeout: 30 * time.Second}
+	classAdminLarge = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 1 << 20, timeout: 20 * time.Second}
+	classBackup     = &routeClass{name: "backup", protocol: protocolProblem, maxBody: 0}
+	classArchive    = &routeClass{name: "backup", protocol: protocolProblem, maxBody: 1 << 20}
+	classEvents     = &routeClass{name: "events", protocol: protocolProblem, maxBody: 0}
+	classAPI        = &routeClass{name: "api", protocol: protocolProblem, maxBody: 64 << 10, timeout: 10 * time.Second}
+	classSignIn     = &routeClass{name: "signin", protocol: protocolPage, maxBody: 64 << 10, timeout: 30 * time.Second}
 	// A form may hold all rules of an organization.
-	classConsole   = &class{name: "console", protocol: protocolPage, maxBody: 1 << 20, timeout: 30 * time.Second}
-	classSheet     = &class{name: "console", protocol: protocolPage, maxBody: 0} // as long as its reader takes
-	classStatic    = &class{name: "static", protocol: protocolPage, maxBody: 0, timeout: 10 * time.Second}
-	classUnmatched = &class{name: "stranger", maxBody: 0, timeout: 10 * time.Second} // no route; the protocol follows the path
+	classConsole   = &routeClass{name: "console", protocol: protocolPage, maxBody: 1 << 20, timeout: 30 * time.Second}
+	classCSV       = &routeClass{name: "console", protocol: protocolPage, maxBody: 0} // as long as its reader takes
+	classStatic    = &routeClass{name: "static", protocol: protocolPage, maxBody: 0, timeout: 10 * time.Second}
+	classUnmatched = &routeClass{name: "stranger", maxBody: 0, timeout: 10 * time.Second} // no route; the protocol follows the path
 )
 
 // routes is every URL of the product.
@@ -58,10 +58,10 @@ func (a *server) routes() []route {
 
 // scimRoutes are those of identity providers (RFC 7644 §3.2).
 func (a *server) scimRoutes() []route {
-	d := &scimAPI{server: a, engine: a.SCIM, large: make(largeGate, maxLarge)}
+	d := &scimAPI{server: a, engine: a.SCIM, large: make(largeBodySemaphore, maxLargeRequests)}
 	users, groups := scim.Users, scim.Groups
-	d.spelt = []route{
-		{http.MethodGet, pathSCIM, classSCIMRead, d.as(d.listAll), nil},
+	d.canonical = []route{
+		{http.MethodGet, pathSCIM, classSCIMRead, d.withoutBody(d.listAll), nil},
 		{http.MethodPost, pathSCIM + "/.search", classSCIM, d.searchAll(), nil},
 		{http.MethodPost, pathSCIM + "/Bulk", classSCIM, d.bulk(), nil},
 
@@ -81,62 +81,62 @@ func (a *server) scimRoutes() []route {
 		{http.MethodPatch, pathSCIM + "/Groups/:id", classSCIMGroups, d.patch(groups), nil},
 		{http.MethodDelete, pathSCIM + "/Groups/:id", classSCIM, d.delete(groups), nil},
 
-		{http.MethodGet, pathSCIM + "/Me", classSCIM, d.as(d.me), nil},
-		{http.MethodPost, pathSCIM + "/Me", classSCIM, d.as(d.me), nil},
-		{http.MethodPut, pathSCIM + "/Me", classSCIM, d.as(d.me), nil},
-		{http.MethodPatch, pathSCIM + "/Me", classSCIM, d.as(d.me), nil},
-		{http.MethodDelete, pathSCIM + "/Me", classSCIM, d.as(d.me), nil},
+		{http.MethodGet, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
+		{http.MethodPost, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
+		{http.MethodPut, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
+		{http.MethodPatch, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
+		{http.MethodDelete, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
 
-		{http.MethodGet, pathSCIM + "/ServiceProviderConfig", classSCIM, d.public(d.config), nil},
-		{http.MethodGet, pathSCIM + "/ServiceProviderConfigs", classSCIM, d.public(d.config), nil}, // its name in SCIM 1.1
-		{http.MethodGet, pathSCIM + "/ResourceTypes", classSCIM, d.public(d.resourceTypes), nil},
-		{http.MethodGet, pathSCIM + "/ResourceTypes/:id", classSCIM, d.public(d.resourceType), nil},
-		{http.MethodGet, pathSCIM + "/Schemas", classSCIM, d.public(d.schemas), nil},
-		{http.MethodGet, pathSCIM + "/Schemas/:id", classSCIM, d.public(d.schema), nil},
+		{http.MethodGet, pathSCIM + "/ServiceProviderConfig", classSCIM, d.discoveryHandler(d.config), nil},
+		{http.MethodGet, pathSCIM + "/ServiceProviderConfigs", classSCIM, d.discoveryHandler(d.config), nil}, // its name in SCIM 1.1
+		{http.MethodGet, pathSCIM + "/ResourceTypes", classSCIM, d.discoveryHandler(d.resourceTypes), nil},
+		{http.MethodGet, pathSCIM + "/ResourceTypes/:id", classSCIM, d.discoveryHandler(d.resourceType), nil},
+		{http.MethodGet, pathSCIM + "/Schemas", classSCIM, d.discoveryHandler(d.schemas), nil},
+		{http.MethodGet, pathSCIM + "/Schemas/:id", classSCIM, d.discoveryHandler(d.schema), nil},
 	}
 	// Whatever is spelt in other letter cases, and what is not there at all. OPTIONS is not there: asked for it, this page
 	// says which methods are, where the router would count the methods of these patterns.
-	all := d.spelt
+	all := d.canonical
 	for _, method := range []string{
 		http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,
 	} {
 		all = append(all,
-			route{method, pathSCIM + "/:endpoint", classSCIMGroups, d.misspelt, nil},
-			route{method, pathSCIM + "/:endpoint/:id", classSCIMGroups, d.misspelt, nil})
+			route{method, pathSCIM + "/:endpoint", classSCIMGroups, d.routeIgnoringCase, nil},
+			route{method, pathSCIM + "/:endpoint/:id", classSCIMGroups, d.routeIgnoringCase, nil})
 	}
 	return all
 }
 
 // signInRoutes are those of people.
 func (a *server) signInRoutes() []route {
-	start := func(next handler) handler { return a.throttled(limit.Start, a.unlessMoved(next)) }
-	begin := func(next handler) handler { return start(a.atHome(next)) }
-	few := func(next handler) handler { return a.throttled(limit.Code, next) }
-	finish := a.throttled(limit.Callback, a.finishSignIn)
+	start := func(next handler) handler { return a.withThrottle(limit.Start, a.unlessMoved(next)) }
+	begin := func(next handler) handler { return start(a.requireLoginHost(next)) }
+	throttle := func(next handler) handler { return a.withThrottle(limit.Code, next) }
+	finish := a.withThrottle(limit.Callback, a.finishSignIn)
 	return []route{
-		{http.MethodGet, "/", classSignIn, a.home, nil},
+		{http.MethodGet, "/", classSignIn, a.getHome, nil},
 		{http.MethodGet, pathLogin, classSignIn, begin(a.login), nil},
-		{http.MethodPost, pathLogin, classSignIn, start(a.initiate), nil},
-		{http.MethodGet, pathStart, classSignIn, a.above, nil},
+		{http.MethodPost, pathLogin, classSignIn, start(a.initiateSignIn), nil},
+		{http.MethodGet, pathStart, classSignIn, a.redirectToParent, nil},
 		{http.MethodPost, pathStart, classSignIn, start(a.startSignIn), nil},
 		{http.MethodGet, pathLogin + "/:slug", classSignIn, begin(a.loginOrganization), nil},
-		{http.MethodGet, pathInitiate + ":connection", classSignIn, begin(a.initiate), nil},
-		{http.MethodPost, pathInitiate + ":connection", classSignIn, start(a.initiate), nil},
-		{http.MethodGet, pathBack + ":id", classSignIn, a.comeBack, nil},
+		{http.MethodGet, pathInitiate + ":connection", classSignIn, begin(a.initiateSignIn), nil},
+		{http.MethodPost, pathInitiate + ":connection", classSignIn, start(a.initiateSignIn), nil},
+		{http.MethodGet, pathBack + ":id", classSignIn, a.followReturnURL, nil},
 		{http.MethodGet, pathCallback, classSignIn, finish, nil},
 		{http.MethodPost, pathCallback, classSignIn, finish, nil},
 		{http.MethodGet, pathCallback + "/:connection", classSignIn, finish, nil},
 		{http.MethodPost, pathCallback + "/:connection", classSignIn, finish, nil},
-		{http.MethodGet, "/.well-known/client-keys.json", classSignIn, a.clientKeys, nil},
-		{http.MethodGet, "/.well-known/client-certificate.pem", classSignIn, a.clientCertificate, nil},
-		own(api.Do.GetSession.Row, a.getSession),
-		own(api.Do.ListOwnSessions.Row, a.listOwnSessions),
-		own(api.Do.EndOtherSessions.Row, a.endOtherSessions),
-		own(api.Do.EndOwnSession.Row, a.endOwnSession),
-		{http.MethodGet, admin.EnterPath + ":secret", classSignIn, few(a.askLink), nil},
-		{http.MethodPost, admin.EnterPath + ":secret", classSignIn, few(a.followLink), nil},
-		{http.MethodGet, ui.StaticRoot + ":file", classStatic, a.asset, nil},
-		{http.MethodGet, ui.BrandsRoot + ":organization/:file", classStatic, a.brandAsset, nil},
+		{http.MethodGet, "/.well-known/client-keys.json", classSignIn, a.getClientKeys, nil},
+		{http.MethodGet, "/.well-known/client-certificate.pem", classSignIn, a.getClientCertificate, nil},
+		selfServiceRoute(api.Do.GetSession.Spec, a.getSession),
+		selfServiceRoute(api.Do.ListOwnSessions.Spec, a.listOwnSessions),
+		selfServiceRoute(api.Do.EndOtherSessions.Spec, a.endOtherSessions),
+		selfServiceRoute(api.Do.EndOwnSession.Spec, a.endOwnSession),
+		{http.MethodGet, admin.EnterPath + ":secret", classSignIn, throttle(a.getLink), nil},
+		{http.MethodPost, admin.EnterPath + ":secret", classSignIn, throttle(a.postLink), nil},
+		{http.MethodGet, ui.StaticRoot + ":file", classStatic, a.getAsset, nil},
+		{http.MethodGet, ui.BrandsRoot + ":organization/:file", classStatic, a.getBrandAsset, nil},
 	}
 }
 
@@ -145,40 +145,40 @@ func (a *server) localRoutes() []route {
 	if a.Local == nil {
 		return nil
 	}
-	few := func(next handler) handler { return a.throttled(limit.Code, next) }
-	setup, takeBack := local.SetupPath+":token", local.TakeBackPath+":token"
+	throttle := func(next handler) handler { return a.withThrottle(limit.Code, next) }
+	setup, undo := local.EnrollmentPath+":token", local.UndoAddressPath+":token"
 	routes := []route{
-		{http.MethodPost, entranceInvited.path + "/mail", classSignIn, few(a.unlessMoved(a.signInWithMail)), nil},
-		{http.MethodPost, entranceEmergency.path + "/recovery", classSignIn, few(a.signInWithRecovery), nil},
+		{http.MethodPost, invitedSignIn.path + "/mail", classSignIn, throttle(a.unlessMoved(a.signInWithEmail)), nil},
+		{http.MethodPost, breakGlassSignIn.path + "/recovery", classSignIn, throttle(a.signInWithRecoveryCode), nil},
 
-		{http.MethodGet, setup, classSignIn, few(a.setUp), nil},
-		{http.MethodPost, setup + "/passkey", classSignIn, few(a.setUpPasskey), nil},
-		{http.MethodPost, setup + "/codes", classSignIn, few(a.setUpCodes), nil},
-		{http.MethodPost, setup + "/mail", classSignIn, few(a.setUpMail), nil},
+		{http.MethodGet, setup, classSignIn, throttle(a.getEnrollmentPage), nil},
+		{http.MethodPost, setup + "/passkey", classSignIn, throttle(a.enrollPasskey), nil},
+		{http.MethodPost, setup + "/codes", classSignIn, throttle(a.enrollRecoveryCodes), nil},
+		{http.MethodPost, setup + "/mail", classSignIn, throttle(a.enrollWithEmailCode), nil},
 
-		{http.MethodGet, pathKeys, classSignIn, a.keys, nil},
-		{http.MethodPost, pathKeys + "/passkey", classSignIn, a.changeKeys(a.addKey), nil},
-		{http.MethodPost, pathKeys + "/remove", classSignIn, a.changeKeys(a.removeKey), nil},
-		{http.MethodPost, pathKeys + "/codes", classSignIn, a.changeKeys(a.renewCodes), nil},
-		{http.MethodPost, pathKeys + "/address", classSignIn, few(a.changeKeys(a.askAddress)), nil},
-		{http.MethodGet, pathAddress, classSignIn, a.enterAddress, nil},
-		{http.MethodPost, pathAddress, classSignIn, few(a.changeKeys(a.confirmAddress)), nil},
-		{http.MethodGet, takeBack, classSignIn, few(a.askTakeBack), nil},
-		{http.MethodPost, takeBack, classSignIn, few(a.takeBack), nil},
+		{http.MethodGet, pathKeys, classSignIn, a.getPasskeysPage, nil},
+		{http.MethodPost, pathKeys + "/passkey", classSignIn, a.credentialFormHandler(a.addPasskey), nil},
+		{http.MethodPost, pathKeys + "/remove", classSignIn, a.credentialFormHandler(a.removePasskey), nil},
+		{http.MethodPost, pathKeys + "/codes", classSignIn, a.credentialFormHandler(a.renewRecoveryCodes), nil},
+		{http.MethodPost, pathKeys + "/address", classSignIn, throttle(a.credentialFormHandler(a.requestEmailChange)), nil},
+		{http.MethodGet, pathAddress, classSignIn, a.getEmailChangeForm, nil},
+		{http.MethodPost, pathAddress, classSignIn, throttle(a.credentialFormHandler(a.confirmEmailChange)), nil},
+		{http.MethodGet, undo, classSignIn, throttle(a.confirmUndoEmailChange), nil},
+		{http.MethodPost, undo, classSignIn, throttle(a.undoEmailChange), nil},
 	}
-	for _, e := range []*entrance{entranceInvited, entranceEmergency} {
+	for _, e := range []*localSignInPage{invitedSignIn, breakGlassSignIn} {
 		routes = append(routes,
-			route{http.MethodGet, e.path, classSignIn, a.throttled(limit.Start, a.unlessMoved(a.atHome(a.enterLocal(e)))), nil},
-			route{http.MethodPost, e.path + "/passkey", classSignIn, few(a.signInWithPasskey(e)), nil},
-			route{http.MethodGet, e.code(), classSignIn, a.enterCode(e), nil},
-			route{http.MethodPost, e.code(), classSignIn, few(a.signInWithCode(e)), nil})
+			route{http.MethodGet, e.path, classSignIn, a.withThrottle(limit.Start, a.unlessMoved(a.requireLoginHost(a.localSignInHandler(e)))), nil},
+			route{http.MethodPost, e.path + "/passkey", classSignIn, throttle(a.signInWithPasskey(e)), nil},
+			route{http.MethodGet, e.codePath(), classSignIn, a.codePageHandler(e), nil},
+			route{http.MethodPost, e.codePath(), classSignIn, throttle(a.signInWithCode(e)), nil})
 	}
-	for _, posted := range []string{
-		entranceInvited.path + "/mail", entranceInvited.path + "/passkey",
-		entranceEmergency.path + "/recovery", entranceEmergency.path + "/passkey",
+	for _, formPath := range []string{
+		invitedSignIn.path + "/mail", invitedSignIn.path + "/passkey",
+		breakGlassSignIn.path + "/recovery", breakGlassSignIn.path + "/passkey",
 		setup + "/passkey", setup + "/codes", setup + "/mail", pathKeys + "/passkey", pathKeys + "/remove", pathKeys + "/codes", pathKeys + "/address",
 	} {
-		routes = append(routes, route{http.MethodGet, posted, classSignIn, a.above, nil})
+		routes = append(routes, route{http.MethodGet, formPath, classSignIn, a.redirectToParent, nil})
 	}
 	return routes
 }

@@ -22,7 +22,7 @@ import (
 
 // classSCIMGroups is classSCIM for groups. Its bodies have room for a hundred thousand members as the service itself lists them,
 // with type, display name and URL.
-var classSCIMGroups = &class{name: "scim", protocol: protocolSCIM, maxBody: 32 << 20, timeout: 20 * time.Second}
+var classSCIMGroups = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 32 << 20, timeout: 20 * time.Second}
 
 const (
 	pathSCIM  = scimRoot + "v2/:org" // what an administrator pastes into the identity provider, with the organization's id
@@ -34,9 +34,9 @@ const (
 // means is the engine's business.
 type scimAPI struct {
 	*server
-	engine *scim.Engine
-	large  largeGate
-	spelt  []route // the routes as RFC 7644 spells them, for those that are called otherwise
+	engine    *scim.Engine
+	large     largeBodySemaphore
+	canonical []route // the routes as RFC 7644 spells them, for those that are called otherwise
 }
 
 // scimCall is one authenticated request, read as far as HTTP can.
@@ -44,33 +44,33 @@ type scimCall struct {
 	actor scim.Actor
 	query scim.Query
 	body  []byte // nil where the operation reads none
-	gate  largeGate
+	gate  largeBodySemaphore
 	large bool // holds a slot of the gate
 }
 
-// largeGate lets few large bodies in at a time, so that some clients cannot take all memory: one of the largest costs half
+// largeBodySemaphore lets few large bodies in at a time, so that some clients cannot take all memory: one of the largest costs half
 // a gigabyte until it is answered. It is a channel of slots.
-type largeGate chan struct{}
+type largeBodySemaphore chan struct{}
 
 const (
-	largeBody  = 1 << 20 // bytes
-	maxLarge   = 2
-	retryLarge = 5 * time.Second
+	largeBody        = 1 << 20 // bytes
+	maxLargeRequests = 2
+	largeRetryAfter  = 5 * time.Second
 )
 
-// enter waits for a slot until the request ends.
-func (call *scimCall) enter(ctx context.Context) error {
+// acquireSlot waits for a slot until the request ends.
+func (call *scimCall) acquireSlot(ctx context.Context) error {
 	select {
 	case call.gate <- struct{}{}:
 		call.large = true
 		return nil
 	case <-ctx.Done():
-		return directory.Unavailable(retryLarge, ctx.Err(), "other large requests are being worked on; send this one again")
+		return directory.Unavailable(largeRetryAfter, ctx.Err(), "other large requests are being worked on; send this one again")
 	}
 }
 
-// leave gives the slot back, if there is one.
-func (call *scimCall) leave() {
+// releaseSlot gives the slot back, if there is one.
+func (call *scimCall) releaseSlot() {
 	if call.large {
 		<-call.gate
 	}
@@ -79,13 +79,13 @@ func (call *scimCall) leave() {
 // scimOperation is one operation of the engine for one request.
 type scimOperation func(c *gin.Context, call *scimCall) (scim.Response, error)
 
-// as makes a handler of an operation: it authenticates first.
-func (d *scimAPI) as(run scimOperation) handler { return d.authenticated(run, false) }
+// withoutBody makes a handler of an operation: it authenticates first.
+func (d *scimAPI) withoutBody(run scimOperation) handler { return d.newHandler(run, false) }
 
 // withBody makes a handler of an operation that reads a JSON body.
-func (d *scimAPI) withBody(run scimOperation) handler { return d.authenticated(run, true) }
+func (d *scimAPI) withBody(run scimOperation) handler { return d.newHandler(run, true) }
 
-func (d *scimAPI) authenticated(run scimOperation, reads bool) handler {
+func (d *scimAPI) newHandler(run scimOperation, hasBody bool) handler {
 	return func(c *gin.Context) error {
 		actor, err := d.authenticate(c)
 		if err != nil {
@@ -93,10 +93,10 @@ func (d *scimAPI) authenticated(run scimOperation, reads bool) handler {
 		}
 		telemetry.EventFrom(c.Request.Context()).SetOrganization(string(actor.Organization))
 		call := scimCall{actor: actor, gate: d.large}
-		defer call.leave()
-		if err := call.read(c.Request, reads); err != nil {
+		defer call.releaseSlot()
+		if err := call.read(c.Request, hasBody); err != nil {
 			_, path, _ := strings.Cut(c.Request.URL.Path, c.Param("org"))
-			return d.engine.Refused(actor, c.Request.Method, path, err)
+			return d.engine.RecordRejection(actor, c.Request.Method, path, err)
 		}
 		response, err := run(c, &call)
 		if err != nil {
@@ -110,20 +110,20 @@ func (d *scimAPI) authenticated(run scimOperation, reads bool) handler {
 func (d *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 	actor, err := d.engine.Authenticate(c.Request.Context(), directory.OrganizationID(c.Param("org")), scim.Caller{
 		Authorization: c.GetHeader("Authorization"), UserAgent: c.GetHeader("User-Agent"),
-		RequestID: c.Writer.Header().Get("X-Request-Id"), IP: d.address(c),
+		RequestID: c.Writer.Header().Get("X-Request-Id"), IP: d.clientIP(c),
 	})
 	if err != nil {
 		return actor, err
 	}
 	if wait := d.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
-		return actor, tooMany(wait, "this organization sends more requests than it may; nothing is lost, repeat the request after the "+
+		return actor, rateLimitError(wait, "this organization sends more requests than it may; nothing is lost, repeat the request after the "+
 			"seconds in Retry-After")
 	}
 	return actor, nil
 }
 
-// address is from where a request came. Who believes no proxies is spared the parsing.
-func (d *scimAPI) address(c *gin.Context) string {
+// clientIP is from where a request came. Who believes no proxies is spared the parsing.
+func (d *scimAPI) clientIP(c *gin.Context) string {
 	if len(d.TrustedProxies) > 0 {
 		return c.ClientIP()
 	}
@@ -134,13 +134,13 @@ func (d *scimAPI) address(c *gin.Context) string {
 	return host
 }
 
-func (call *scimCall) read(r *http.Request, body bool) (err error) {
-	if body {
+func (call *scimCall) read(r *http.Request, hasBody bool) (err error) {
+	if hasBody {
 		if err := checkMediaType(r.Header.Get("Content-Type")); err != nil {
 			return err
 		}
 	}
-	if call.query, err = scim.ParseQuery(r.URL.RawQuery); err != nil || !body {
+	if call.query, err = scim.ParseQuery(r.URL.RawQuery); err != nil || !hasBody {
 		return err
 	}
 	return call.readBody(r)
@@ -149,9 +149,9 @@ func (call *scimCall) read(r *http.Request, body bool) (err error) {
 // scimDiscovery is one operation that anybody may ask for; the actor is zero for who sends no token.
 type scimDiscovery func(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error)
 
-// public makes a handler of a discovery operation (RFC 7644 §4). Somebody who sends a token learns whether it is good, and what
+// discoveryHandler makes a handler of a discovery operation (RFC 7644 §4). Somebody who sends a token learns whether it is good, and what
 // its organization added; who sends none is served what is the same everywhere.
-func (d *scimAPI) public(run scimDiscovery) handler {
+func (d *scimAPI) discoveryHandler(run scimDiscovery) handler {
 	return func(c *gin.Context) error {
 		var call scimCall
 		if c.GetHeader("Authorization") != "" {
@@ -173,13 +173,13 @@ func (d *scimAPI) public(run scimDiscovery) handler {
 }
 
 func (d *scimAPI) get(kind scim.Kind) handler {
-	return d.as(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.Get(c.Request.Context(), call.actor, kind, c.Param("id"), call.query, conditions(c))
+	return d.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+		return d.engine.Get(c.Request.Context(), call.actor, kind, c.Param("id"), call.query, parseConditions(c))
 	})
 }
 
 func (d *scimAPI) list(kind scim.Kind) handler {
-	return d.as(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+	return d.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
 		return d.engine.List(c.Request.Context(), call.actor, kind, call.query)
 	})
 }
@@ -208,19 +208,19 @@ func (d *scimAPI) create(kind scim.Kind) handler {
 
 func (d *scimAPI) replace(kind scim.Kind) handler {
 	return d.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.Replace(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, conditions(c))
+		return d.engine.Replace(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditions(c))
 	})
 }
 
 func (d *scimAPI) patch(kind scim.Kind) handler {
 	return d.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.Patch(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, conditions(c))
+		return d.engine.Patch(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditions(c))
 	})
 }
 
 func (d *scimAPI) delete(kind scim.Kind) handler {
-	return d.as(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.Delete(c.Request.Context(), call.actor, kind, c.Param("id"), conditions(c))
+	return d.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+		return d.engine.Delete(c.Request.Context(), call.actor, kind, c.Param("id"), parseConditions(c))
 	})
 }
 
@@ -264,7 +264,7 @@ func checkMediaType(contentType string) error {
 	if err == nil && (media == mediaSCIM || media == mediaJSON) {
 		return nil
 	}
-	return &scim.Fault{Status: http.StatusUnsupportedMediaType, Detail: "send " + mediaSCIM}
+	return &scim.Error{Status: http.StatusUnsupportedMediaType, Detail: "send " + mediaSCIM}
 }
 
 // readBody reads a body, which the walk has bounded. What goes beyond largeBody waits at the gate.
@@ -274,22 +274,22 @@ func (call *scimCall) readBody(r *http.Request) error {
 	body.Grow(int(min(max(r.ContentLength, 0), grow)) + bytes.MinRead)
 	_, err := body.ReadFrom(io.LimitReader(r.Body, largeBody+1))
 	if err == nil && body.Len() > largeBody {
-		if err := call.enter(r.Context()); err != nil {
+		if err := call.acquireSlot(r.Context()); err != nil {
 			return err
 		}
 		_, err = body.ReadFrom(r.Body)
 	}
-	if over, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
-		return directory.Errorf(directory.KindTooLarge, "", "the body must have at most %d bytes", over.Limit)
+	if maxErr, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
+		return directory.Errorf(directory.KindTooLarge, "", "the body must have at most %d bytes", maxErr.Limit)
 	}
 	if err != nil {
-		return &scim.Fault{Status: http.StatusBadRequest, ScimType: "invalidSyntax", Detail: "the body ended early"}
+		return &scim.Error{Status: http.StatusBadRequest, ScimType: "invalidSyntax", Detail: "the body ended early"}
 	}
 	call.body = body.Bytes()
 	return nil
 }
 
-func conditions(c *gin.Context) scim.Conditions {
+func parseConditions(c *gin.Context) scim.Conditions {
 	h := c.Request.Header
 	return scim.Conditions{
 		IfMatch:     strings.Join(h.Values("If-Match"), ","),
@@ -298,14 +298,14 @@ func conditions(c *gin.Context) scim.Conditions {
 	}
 }
 
-// answerType is application/scim+json, but for clients that take nothing of the kind but application/json (RFC 7644 §3.8).
-func answerType(r *http.Request) string {
+// scimResponseType is application/scim+json, but for clients that take nothing of the kind but application/json (RFC 7644 §3.8).
+func scimResponseType(r *http.Request) string {
 	accept := strings.ToLower(strings.Join(r.Header.Values("Accept"), ","))
 	if !strings.Contains(accept, mediaJSON) {
 		return mediaSCIM
 	}
-	for _, wide := range []string{mediaSCIM, "*/*", "application/*"} {
-		if strings.Contains(accept, wide) {
+	for _, mediaRange := range []string{mediaSCIM, "*/*", "application/*"} {
+		if strings.Contains(accept, mediaRange) {
 			return mediaSCIM
 		}
 	}
@@ -337,19 +337,19 @@ func (d *scimAPI) write(c *gin.Context, r *scim.Response) {
 		c.Writer.WriteHeaderNow()
 		return
 	}
-	set("Content-Type", answerType(c.Request))
+	set("Content-Type", scimResponseType(c.Request))
 	set("Content-Length", strconv.Itoa(len(r.Body)))
 	c.Status(r.Status)
 	_, _ = c.Writer.Write(r.Body) // a lost client is nobody's error
 }
 
-// misspelt serves paths that differ from the routes in letter case only, and words the refusal of all others: 404 for an
+// routeIgnoringCase serves paths that differ from the routes in letter case only, and words the refusal of all others: 404 for an
 // endpoint that is not there, 405 with Allow for a method that it does not have.
-func (d *scimAPI) misspelt(c *gin.Context) error {
+func (d *scimAPI) routeIgnoringCase(c *gin.Context) error {
 	path := strings.Split(strings.TrimPrefix(c.Request.URL.Path, scimRoot), "/")
 	var allowed []string
-	for _, r := range d.spelt {
-		if !sameRoute(strings.Split(strings.TrimPrefix(r.path, scimRoot), "/"), path) {
+	for _, r := range d.canonical {
+		if !matchesRoute(strings.Split(strings.TrimPrefix(r.path, scimRoot), "/"), path) {
 			continue
 		}
 		if r.method == c.Request.Method || r.method == http.MethodGet && c.Request.Method == http.MethodHead {
@@ -359,19 +359,19 @@ func (d *scimAPI) misspelt(c *gin.Context) error {
 		allowed = append(allowed, r.method)
 	}
 	if allowed == nil {
-		return &scim.Fault{Status: http.StatusNotFound,
+		return &scim.Error{Status: http.StatusNotFound,
 			Detail: "there is no such endpoint; ServiceProviderConfig and ResourceTypes tell what there is"}
 	}
 	if slices.Contains(allowed, http.MethodGet) {
 		allowed = append(allowed, http.MethodHead)
 	}
 	c.Writer.Header().Set("Allow", strings.Join(allowed, ", "))
-	return &scim.Fault{Status: http.StatusMethodNotAllowed,
+	return &scim.Error{Status: http.StatusMethodNotAllowed,
 		Detail: c.Request.Method + " is not possible here; possible are " + strings.Join(allowed, ", ")}
 }
 
-// sameRoute compares the segments of a pattern with those of a path, without letter case.
-func sameRoute(pattern, path []string) bool {
+// matchesRoute compares the segments of a pattern with those of a path, without letter case.
+func matchesRoute(pattern, path []string) bool {
 	return slices.EqualFunc(pattern, path, func(want, have string) bool {
 		return strings.HasPrefix(want, ":") || strings.EqualFold(want, have)
 	})

@@ -13,12 +13,12 @@ import (
 )
 
 // A proxy appends the path of its request to that of its check. Taken for SCIM, the check would answer 200 to a SCIM token.
-func TestFormerPaths_leaveAProxysCheckAlone(t *testing.T) {
-	o := newOffice(t)
-	id, token := directory.OrganizationID(path.Base(o.organization("acme"))), strings.Repeat("a", 40)
-	o.ledger.Must(id, &command.CreateToken{Tokens: []command.NewToken{{ID: "token", Hash: seal.HashToken(token), Name: "Entra"}}})
-	o.ledger.Must(id, &command.PutSCIMPath{Path: apps.PathVerify + "/scim"})
-	got := o.do(ask{method: "GET", path: apps.PathVerify + "/scim/Users", token: "Bearer " + token})
+func TestLegacySCIMPaths_doNotCaptureForwardAuth(t *testing.T) {
+	o := newAdminEnv(t)
+	id, token := directory.OrganizationID(path.Base(o.createOrganization("acme"))), strings.Repeat("a", 40)
+	o.ledger.MustApply(id, &command.CreateToken{Tokens: []command.NewToken{{ID: "token", Hash: seal.HashToken(token), Name: "Entra"}}})
+	o.ledger.MustApply(id, &command.PutSCIMPath{Path: apps.PathVerify + "/scim"})
+	got := o.do(adminRequest{method: "GET", path: apps.PathVerify + "/scim/Users", token: "Bearer " + token})
 	if got.status != http.StatusUnauthorized || got.header.Get(apps.HeaderStart) == "" {
 		t.Errorf("status %d: %s", got.status, got.body)
 	}

@@ -13,9 +13,9 @@ import (
 )
 
 // None of the service's own routes can be taken for a SCIM endpoint below the base path of an import.
-func TestFormerPaths_shadowNoRoute(t *testing.T) {
-	all := &server{Deps: Deps{Phone: new(phone.Service), Apps: new(apps.Service), Local: new(local.Service), OAuth: new(oauth.Service)}}
-	for _, r := range all.routes() {
+func TestLegacySCIMPaths_doNotShadowRoutes(t *testing.T) {
+	srv := &server{Deps: Deps{Phone: new(phone.Service), Apps: new(apps.Service), Local: new(local.Service), OAuth: new(oauth.Service)}}
+	for _, r := range srv.routes() {
 		if r.class.protocol == protocolSCIM {
 			continue
 		}

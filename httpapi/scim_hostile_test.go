@@ -16,21 +16,21 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// hostile is one request that nobody means well with, and the status codes that may answer it.
-type hostile struct {
+// hostileRequest is one request that nobody means well with, and the status codes that may answer it.
+type hostileRequest struct {
 	method, path, body string
 	headers            map[string]string
 	want               []int
 }
 
-// maxGarbage is how much memory one refused request may use in all: a JSON value costs many times its text.
-const maxGarbage = 1 << 30
+// maxAllocBytes is how much memory one refused request may use in all: a JSON value costs many times its text.
+const maxAllocBytes = 1 << 30
 
-// refuse sends a request and checks that it is refused as SCIM says: with one of the statuses, an error body that names it,
+// wantRejected sends a request and checks that it is refused as SCIM says: with one of the statuses, an error body that names it,
 // a detail, a scimType for every 400, quickly, and within bounds.
-func (w *scimWorld) refuse(t *testing.T, h hostile) {
+func (w *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	t.Helper()
-	defer scimtest.Within(t, h.method+" "+h.path)()
+	defer scimtest.LimitCPUTime(t, h.method+" "+h.path)()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	r := w.send(t, h.method, h.path, h.body, h.headers)
@@ -39,7 +39,7 @@ func (w *scimWorld) refuse(t *testing.T, h hostile) {
 		t.Fatal(err)
 	}
 	runtime.ReadMemStats(&after)
-	if used := after.TotalAlloc - before.TotalAlloc; used > maxGarbage {
+	if used := after.TotalAlloc - before.TotalAlloc; used > maxAllocBytes {
 		t.Errorf("the request used %d MiB", used>>20)
 	}
 	if !slices.Contains(h.want, r.StatusCode) {
@@ -48,15 +48,15 @@ func (w *scimWorld) refuse(t *testing.T, h hostile) {
 	if h.method == http.MethodHead {
 		return
 	}
-	var fault struct {
+	var scimErr struct {
 		Schemas                  []string
 		Status, ScimType, Detail string
 	}
-	if err := json.Unmarshal(body, &fault); err != nil {
+	if err := json.Unmarshal(body, &scimErr); err != nil {
 		t.Fatalf("%v in %.300s", err, body)
 	}
-	if !slices.Equal(fault.Schemas, []string{scim.ErrorURN}) || fault.Status != strconv.Itoa(r.StatusCode) || fault.Detail == "" ||
-		len(fault.Detail) > 2000 || r.StatusCode == http.StatusBadRequest && fault.ScimType == "" {
+	if !slices.Equal(scimErr.Schemas, []string{scim.ErrorURN}) || scimErr.Status != strconv.Itoa(r.StatusCode) || scimErr.Detail == "" ||
+		len(scimErr.Detail) > 2000 || r.StatusCode == http.StatusBadRequest && scimErr.ScimType == "" {
 		t.Errorf("the body is %.600s", body)
 	}
 	if got := r.Header.Get("Content-Type"); got != "application/scim+json" {
@@ -78,41 +78,41 @@ func (w *scimWorld) refuse(t *testing.T, h hostile) {
 	}
 }
 
-// newVictim is a world with a user and a group, and the list of both that an attack must leave as it was.
-func newVictim(t *testing.T) (w *scimWorld, user, group string, state func() string) {
+// newPopulatedSCIMEnv is a world with a user and a group, and the list of both that an attack must leave as it was.
+func newPopulatedSCIMEnv(t *testing.T) (w *scimEnv, user, group string, state func() string) {
 	t.Helper()
-	w = newSCIMWorld(t)
-	made := func(path, body string) string {
+	w = newSCIMEnv(t)
+	create := func(path, body string) string {
 		r := w.send(t, "POST", path, body, nil)
 		if r.StatusCode != http.StatusCreated {
 			t.Fatal(r.Status)
 		}
-		return strings.TrimPrefix(r.Header.Get("Location"), w.base(w.org))
+		return strings.TrimPrefix(r.Header.Get("Location"), w.baseURL(w.org))
 	}
-	user = made("/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"jo","emails":[{"value":"jo@x","type":"work"}]}`)
-	group = made("/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"g","members":[{"value":"`+user[len("/Users/"):]+`"}]}`)
+	user = create("/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"jo","emails":[{"value":"jo@x","type":"work"}]}`)
+	group = create("/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"g","members":[{"value":"`+user[len("/Users/"):]+`"}]}`)
 	return w, user, group, func() string {
-		whole := ""
+		all := ""
 		for _, path := range []string{"/Users", "/Groups"} {
 			body, err := io.ReadAll(w.send(t, "GET", path, "", nil).Body)
 			if err != nil {
 				t.Fatal(err)
 			}
-			whole += string(body)
+			all += string(body)
 		}
-		return whole
+		return all
 	}
 }
 
-// TestSCIMHostile_bodies sends every hostile body to every address that reads one.
-func TestSCIMHostile_bodies(t *testing.T) {
-	w, user, group, state := newVictim(t)
+// TestSCIMHostile_rejectsBodies sends every hostile body to every address that reads one.
+func TestSCIMHostile_rejectsBodies(t *testing.T) {
+	w, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()
 	for _, in := range scimtest.HostileJSON() {
 		t.Run(in.Name, func(t *testing.T) {
 			for _, to := range []string{"POST /Users", "PUT " + user, "PATCH " + user, "POST /Groups", "PUT " + group, "PATCH " + group, "POST /Bulk"} {
 				method, path, _ := strings.Cut(to, " ")
-				w.refuse(t, hostile{method, path, in.Text, map[string]string{"Content-Type": "application/scim+json"}, []int{400}})
+				w.wantRejected(t, hostileRequest{method, path, in.Text, map[string]string{"Content-Type": "application/scim+json"}, []int{400}})
 			}
 			r := w.send(t, "POST", "/Users/.search", in.Text, nil)
 			if r.StatusCode >= 500 { // an object with unknown members is a question that asks nothing
@@ -125,13 +125,13 @@ func TestSCIMHostile_bodies(t *testing.T) {
 	}
 }
 
-// TestSCIMHostile_questions sends every hostile filter, path and parameter.
-func TestSCIMHostile_questions(t *testing.T) {
-	w, user, _, state := newVictim(t)
+// TestSCIMHostile_rejectsFiltersPathsAndParameters sends every hostile filter, path and parameter.
+func TestSCIMHostile_rejectsFiltersPathsAndParameters(t *testing.T) {
+	w, user, _, state := newPopulatedSCIMEnv(t)
 	before := state()
 	for _, in := range scimtest.HostileFilters() {
 		t.Run("filter, "+in.Name, func(t *testing.T) {
-			w.refuse(t, hostile{"GET", "/Users?filter=" + url.QueryEscape(in.Text), "", nil, []int{400}})
+			w.wantRejected(t, hostileRequest{"GET", "/Users?filter=" + url.QueryEscape(in.Text), "", nil, []int{400}})
 			body, err := json.Marshal(map[string]any{"schemas": []string{scim.SearchURN}, "filter": in.Text})
 			if err != nil {
 				t.Fatal(err)
@@ -139,7 +139,7 @@ func TestSCIMHostile_questions(t *testing.T) {
 			if strings.Contains(in.Name, "UTF-8") {
 				body = []byte(`{"filter":"` + strings.ReplaceAll(in.Text, `"`, `\"`) + `"}`)
 			}
-			w.refuse(t, hostile{"POST", "/Users/.search", string(body), nil, []int{400}})
+			w.wantRejected(t, hostileRequest{"POST", "/Users/.search", string(body), nil, []int{400}})
 		})
 	}
 	for _, in := range scimtest.HostilePaths() {
@@ -153,7 +153,7 @@ func TestSCIMHostile_questions(t *testing.T) {
 			}
 			for _, op := range []string{"add", "replace", "remove"} {
 				body := fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":%q,"path":%s,"value":"x"}]}`, op, path)
-				w.refuse(t, hostile{"PATCH", user, body, nil, []int{400}})
+				w.wantRejected(t, hostileRequest{"PATCH", user, body, nil, []int{400}})
 			}
 		})
 	}
@@ -172,7 +172,7 @@ func TestSCIMHostile_questions(t *testing.T) {
 		"sorted by a deep":   "sortBy=name" + strings.Repeat(".x", 1000),
 	} {
 		t.Run("query, "+name, func(t *testing.T) {
-			w.refuse(t, hostile{"GET", "/Users?" + query, "", nil, []int{400}})
+			w.wantRejected(t, hostileRequest{"GET", "/Users?" + query, "", nil, []int{400}})
 		})
 	}
 	if after := state(); after != before {
@@ -180,16 +180,16 @@ func TestSCIMHostile_questions(t *testing.T) {
 	}
 }
 
-// TestSCIMHostile_requests are requests that are wrong before their content is looked at.
-func TestSCIMHostile_requests(t *testing.T) {
-	w, user, group, state := newVictim(t)
+// TestSCIMHostile_rejectsInvalidHTTPRequests are requests that are wrong before their content is looked at.
+func TestSCIMHostile_rejectsInvalidHTTPRequests(t *testing.T) {
+	w, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()
 	oversize := strings.Repeat(" ", 1<<20)
 	patch := func(operations string) string {
 		return `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + operations + `]}`
 	}
 	header := func(name, value string) map[string]string { return map[string]string{name: value} }
-	for name, h := range map[string]hostile{
+	for name, h := range map[string]hostileRequest{
 		"no token":               {"GET", user, "", header("Authorization", ""), []int{401}},
 		"another scheme":         {"GET", user, "", header("Authorization", "Basic am86am8="), []int{401}},
 		"a wrong token":          {"GET", user, "", header("Authorization", "Bearer dom_us_"+strings.Repeat("A", 43)), []int{401}},
@@ -226,24 +226,24 @@ func TestSCIMHostile_requests(t *testing.T) {
 		"a password in a filter": {"GET", "/Users?filter=" + url.QueryEscape(`password sw "a"`), "", nil, []int{400}},
 		"me":                     {"GET", "/Me", "", nil, []int{501}},
 	} {
-		t.Run(name, func(t *testing.T) { w.refuse(t, h) })
+		t.Run(name, func(t *testing.T) { w.wantRejected(t, h) })
 	}
 	for _, path := range []string{"/scim/v1/" + string(w.org) + "/Users", "/scim/v2", "/scim/v2/nobody/Users", "/scim/", "/scim/v2/" + string(w.org) + "/%2e%2e/Users"} {
 		t.Run(path, func(t *testing.T) {
-			w.refuse(t, hostile{"GET", "/../../../.." + path, "", nil, []int{401, 404}})
+			w.wantRejected(t, hostileRequest{"GET", "/../../../.." + path, "", nil, []int{401, 404}})
 		})
 	}
 	if after := state(); after != before {
 		t.Errorf("%s became %s", before, after)
 	}
-	w.ledger.Cut(true)
+	w.ledger.SetUnavailable(true)
 	for _, to := range []string{"GET /Users", "GET " + user, "POST /Users", "DELETE " + user, "PATCH " + group, "GET /Nothing"} {
 		method, path, _ := strings.Cut(to, " ")
 		want := []int{503}
 		if path == "/Nothing" {
 			want = []int{404}
 		}
-		w.refuse(t, hostile{method, path, map[string]string{
+		w.wantRejected(t, hostileRequest{method, path, map[string]string{
 			"POST":  `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"x"}`,
 			"PATCH": patch(`{"op":"replace","path":"displayName","value":"h"}`),
 		}[method], nil, want})

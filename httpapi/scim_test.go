@@ -19,58 +19,58 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// scimWorld is a world as an identity provider sees it that provisions.
-type scimWorld struct {
-	*world
+// scimEnv is a world as an identity provider sees it that provisions.
+type scimEnv struct {
+	*testEnv
 	org   directory.OrganizationID
 	token string
 }
 
-func newSCIMWorld(t testing.TB) *scimWorld {
+func newSCIMEnv(t testing.TB) *scimEnv {
 	t.Helper()
-	w := &scimWorld{world: newWorld(t, true)}
-	w.org, w.token = w.organization(directory.ProfileInterop)
+	w := &scimEnv{testEnv: newTestEnv(t, true)}
+	w.org, w.token = w.createOrganization(directory.ProfileInterop)
 	return w
 }
 
-// organization makes an organization and a token of it.
-func (w *scimWorld) organization(profile directory.Profile) (directory.OrganizationID, string) {
+// createOrganization makes an organization and a token of it.
+func (w *scimEnv) createOrganization(profile directory.Profile) (directory.OrganizationID, string) {
 	w.t.Helper()
 	org := directory.OrganizationID(seal.NewID())
-	w.ledger.Must(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+	w.ledger.MustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "o-" + string(org[:8]), Name: "Organization", Profile: profile, SCIM: directory.SCIMActive,
 	}})
-	return org, w.bearer(org)
+	return org, w.createSCIMToken(org)
 }
 
-// bearer gives an organization a SCIM token.
-func (w *world) bearer(org directory.OrganizationID) string {
+// createSCIMToken gives an organization a SCIM token.
+func (w *testEnv) createSCIMToken(org directory.OrganizationID) string {
 	w.t.Helper()
-	secret, hash := seal.MintToken("dom_" + home.Region + "_")
-	w.ledger.Must(org, &command.CreateToken{Tokens: []command.NewToken{{
+	secret, hash := seal.MintToken("dom_" + testIdentity.Region + "_")
+	w.ledger.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
 		ID: directory.TokenID(seal.NewID()), Hash: directory.Hash(hash), Name: "test", Hint: "test",
 	}}})
 	return secret.Reveal()
 }
 
-func (w *scimWorld) base(org directory.OrganizationID) string {
+func (w *scimEnv) baseURL(org directory.OrganizationID) string {
 	return w.server.URL + "/scim/v2/" + string(org)
 }
 
 // TestSCIMConversations replays what identity providers say, over real HTTP.
 func TestSCIMConversations(t *testing.T) {
-	w := newSCIMWorld(t)
+	w := newSCIMEnv(t)
 	conversations, err := scimtest.Conversations()
 	if err != nil {
 		t.Fatal(err)
 	}
 	runner := scimtest.Runner{Tenant: func(_ context.Context, profile string) (scimtest.Tenant, error) {
-		as := map[string]directory.Profile{"entra": directory.ProfileEntra, "strict": directory.ProfileStrict}[profile]
-		if as == "" {
-			as = directory.ProfileInterop
+		orgProfile := map[string]directory.Profile{"entra": directory.ProfileEntra, "strict": directory.ProfileStrict}[profile]
+		if orgProfile == "" {
+			orgProfile = directory.ProfileInterop
 		}
-		org, token := w.organization(as)
-		return scimtest.Tenant{Base: w.base(org), Token: token}, nil
+		org, token := w.createOrganization(orgProfile)
+		return scimtest.Tenant{Base: w.baseURL(org), Token: token}, nil
 	}}
 	report := runner.RunAll(t.Context(), conversations)
 	for _, failure := range report.Failures() {
@@ -85,14 +85,14 @@ func TestSCIMConversations(t *testing.T) {
 
 // TestSCIMConversations_strict replays them without quirks: the RFC's own must hold there too.
 func TestSCIMConversations_strict(t *testing.T) {
-	w := newSCIMWorld(t)
+	w := newSCIMEnv(t)
 	conversations, err := scimtest.Conversations()
 	if err != nil {
 		t.Fatal(err)
 	}
 	runner := scimtest.Runner{Tenant: func(context.Context, string) (scimtest.Tenant, error) {
-		org, token := w.organization(directory.ProfileStrict)
-		return scimtest.Tenant{Base: w.base(org), Token: token}, nil
+		org, token := w.createOrganization(directory.ProfileStrict)
+		return scimtest.Tenant{Base: w.baseURL(org), Token: token}, nil
 	}}
 	needsQuirk := map[string]bool{"entra-02-create-default-mapping": true}
 	for _, c := range conversations {
@@ -105,16 +105,16 @@ func TestSCIMConversations_strict(t *testing.T) {
 	}
 }
 
-// TestSCIMHTTP is what HTTP itself decides for identity providers.
-func TestSCIMHTTP(t *testing.T) {
-	w := newSCIMWorld(t)
+// TestSCIMHTTP_routesAndValidatesRequests is what HTTP itself decides for identity providers.
+func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
+	w := newSCIMEnv(t)
 	const user = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"%s"}`
 	first := w.send(t, "POST", "/Users", fmt.Sprintf(user, "first"), nil)
 	if first.StatusCode != http.StatusCreated {
 		t.Fatal(first.Status)
 	}
 	location := first.Header.Get("Location")
-	id := location[len(w.base(w.org)):]
+	id := location[len(w.baseURL(w.org)):]
 	large := strings.Repeat(" ", 1<<20)
 	for name, c := range map[string]struct {
 		method, path, body string
@@ -179,22 +179,22 @@ func TestSCIMHTTP(t *testing.T) {
 			if c.status < 400 {
 				return
 			}
-			var fault struct {
+			var scimErr struct {
 				Schemas        []string
 				Status, Detail string
 			}
-			if err := json.NewDecoder(r.Body).Decode(&fault); err != nil {
+			if err := json.NewDecoder(r.Body).Decode(&scimErr); err != nil {
 				t.Fatal(err)
 			}
-			if fault.Status != strconv.Itoa(c.status) || fault.Detail == "" || len(fault.Schemas) != 1 || fault.Schemas[0] != scim.ErrorURN {
-				t.Errorf("the body is %+v", fault)
+			if scimErr.Status != strconv.Itoa(c.status) || scimErr.Detail == "" || len(scimErr.Schemas) != 1 || scimErr.Schemas[0] != scim.ErrorURN {
+				t.Errorf("the body is %+v", scimErr)
 			}
 			if got := r.Header.Get("Content-Type"); got != "application/scim+json" {
 				t.Errorf("the error is %s", got)
 			}
 		})
 	}
-	w.ledger.Cut(true)
+	w.ledger.SetUnavailable(true)
 	after := strconv.Itoa(int(fsmtest.RetryAfter.Seconds()))
 	if r := w.send(t, "GET", id, "", nil); r.StatusCode != http.StatusServiceUnavailable || r.Header.Get("Retry-After") != after {
 		t.Errorf("cut off: %d, Retry-After %q", r.StatusCode, r.Header.Get("Retry-After"))
@@ -202,10 +202,10 @@ func TestSCIMHTTP(t *testing.T) {
 }
 
 // The sync log knows a request by what HTTP knows of it, and tells what HTTP itself refused.
-func TestSCIMHTTP_syncLog(t *testing.T) {
-	w := newSCIMWorld(t)
+func TestSCIMHTTP_recordsRequestsInSyncLog(t *testing.T) {
+	w := newSCIMEnv(t)
 	agent := map[string]string{"User-Agent": "Okta SCIM Client 1.0.0 (Linux)"}
-	made := w.send(t, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"a"}`, agent)
+	created := w.send(t, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"a"}`, agent)
 	agent["Content-Type"] = "text/xml"
 	xml := w.send(t, "PUT", "/Users/someone", "<x/>", agent)
 	query := w.send(t, "GET", "/Groups?count=x", "", agent)
@@ -218,9 +218,9 @@ func TestSCIMHTTP_syncLog(t *testing.T) {
 	}
 	slices.Reverse(got)
 	id := func(r *http.Response) string { return r.Header.Get("X-Request-Id") }
-	location := made.Header.Get("Location")
+	location := created.Header.Get("Location")
 	want := []string{
-		"POST User " + location[len(location)-36:] + " 0 " + id(made) + " Okta SCIM Client 1.0.0",
+		"POST User " + location[len(location)-36:] + " 0 " + id(created) + " Okta SCIM Client 1.0.0",
 		"PUT User someone 415 " + id(xml) + " Okta SCIM Client 1.0.0",
 		"GET Group  400 " + id(query) + " Okta SCIM Client 1.0.0",
 		"POST User  413 " + id(large) + " Go-http-client/1.1",
@@ -236,9 +236,9 @@ func TestSCIMHTTP_syncLog(t *testing.T) {
 }
 
 // send makes one request below the organization's base URL. An empty header is left out.
-func (w *scimWorld) send(t testing.TB, method, path, body string, headers map[string]string) *http.Response {
+func (w *scimEnv) send(t testing.TB, method, path, body string, headers map[string]string) *http.Response {
 	t.Helper()
-	r := w.request(method, w.base(w.org)+path, body, "Authorization", "Bearer "+w.token)
+	r := w.newRequest(method, w.baseURL(w.org)+path, body, "Authorization", "Bearer "+w.token)
 	if body != "" {
 		r.Header.Set("Content-Type", "application/scim+json")
 	}
@@ -259,14 +259,14 @@ func (w *scimWorld) send(t testing.TB, method, path, body string, headers map[st
 
 // BenchmarkSCIMGet is a get by id without the sockets, of somebody in two groups.
 func BenchmarkSCIMGet(b *testing.B) {
-	w := newSCIMWorld(b)
+	w := newSCIMEnv(b)
 	_, id, _ := strings.Cut(w.send(b, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"u"}`, nil).Header.Get("Location"), "/Users/")
 	for _, name := range []string{"a", "b"} {
 		w.send(b, "POST", "/Groups", fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[{"value":%q}]}`, name, id), nil)
 	}
-	r := httptest.NewRequest("GET", w.base(w.org)+"/Users/"+id, nil)
+	r := httptest.NewRequest("GET", w.baseURL(w.org)+"/Users/"+id, nil)
 	r.Header.Set("Authorization", "Bearer "+w.token)
-	out := &sink{header: make(http.Header)}
+	out := &discardWriter{header: make(http.Header)}
 	b.ReportAllocs()
 	for b.Loop() {
 		clear(out.header)

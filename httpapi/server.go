@@ -92,7 +92,7 @@ func New(deps Deps) (http.Handler, error) {
 	if deps.Brand == nil {
 		deps.Brand = func() *ui.Brand { return ui.Domicile }
 	}
-	deps.ClientHeader = http.CanonicalHeaderKey(cmp.Or(deps.ClientHeader, forwarded))
+	deps.ClientHeader = http.CanonicalHeaderKey(cmp.Or(deps.ClientHeader, defaultClientHeader))
 	a := &server{
 		Deps:   deps,
 		events: telemetry.NewEventLog(deps.Logger, deps.Events),
@@ -101,14 +101,14 @@ func New(deps Deps) (http.Handler, error) {
 		tracer: deps.Tracing.Tracer("httpapi"),
 		secure: strings.HasPrefix(deps.Region.URL, "https://"),
 	}
-	engine, err := a.engine()
+	engine, err := a.newRouter()
 	if err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)
 	}
-	return tidy{formerPaths{engine, a.SCIM}, a.ClientHeader}, nil
+	return requestNormalizer{legacySCIMPaths{engine, a.SCIM}, a.ClientHeader}, nil
 }
 
-func (a *server) engine() (*gin.Engine, error) {
+func (a *server) newRouter() (*gin.Engine, error) {
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
 	engine.RedirectTrailingSlash = false
@@ -119,37 +119,37 @@ func (a *server) engine() (*gin.Engine, error) {
 		return nil, fmt.Errorf("trusted proxies: %w", err)
 	}
 	routes := a.routes()
-	a.openAPI = sync.OnceValues(func() ([]byte, error) { return describe(routes, a.Region) })
+	a.openAPI = sync.OnceValues(func() ([]byte, error) { return buildOpenAPI(routes, a.Region) })
 	for _, r := range routes {
-		engine.Handle(r.method, r.path, a.serve(r))
+		engine.Handle(r.method, r.path, a.newRouteHandler(r))
 		if r.method == http.MethodGet { // RFC 9110 §9.1: a resource that answers GET answers HEAD
 			r.method = http.MethodHead
-			engine.Handle(r.method, r.path, a.serve(r))
+			engine.Handle(r.method, r.path, a.newRouteHandler(r))
 		}
 	}
-	a.unmatched(engine)
+	a.handleUnmatched(engine)
 	return engine, nil
 }
 
-// tidy mends what IdPs make of a base URL that was pasted with a slash at its end: SCIM paths lose doubled and trailing
+// requestNormalizer mends what IdPs make of a base URL that was pasted with a slash at its end: SCIM paths lose doubled and trailing
 // slashes before they are routed. And what proxies say of a client's address is written in one way.
-type tidy struct {
+type requestNormalizer struct {
 	next         http.Handler
 	clientHeader string
 }
 
 const scimRoot = "/scim/"
 
-func (t tidy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	bareAddresses(r.Header, t.clientHeader)
+func (t requestNormalizer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	normalizeClientHeader(r.Header, t.clientHeader)
 	path := r.URL.Path
 	if strings.HasPrefix(path, scimRoot) && (strings.Contains(path, "//") || path[len(path)-1] == '/') {
-		r.URL.Path, r.URL.RawPath = tidyPath(path), tidyPath(r.URL.RawPath)
+		r.URL.Path, r.URL.RawPath = cleanSlashes(path), cleanSlashes(r.URL.RawPath)
 	}
 	t.next.ServeHTTP(w, r)
 }
 
-func tidyPath(path string) string {
+func cleanSlashes(path string) string {
 	for strings.Contains(path, "//") {
 		path = strings.ReplaceAll(path, "//", "/")
 	}
@@ -158,24 +158,24 @@ func tidyPath(path string) string {
 
 // Bounds of the public server. Classes of routes have their own for what they do.
 const (
-	// handshakePatience is for a TLS handshake, and for the headers of a request: on a bad line the same packet is lost thrice, and
+	// readHeaderTimeout is for a TLS handshake, and for the headers of a request: on a bad line the same packet is lost thrice, and
 	// sent again after 1, 3 and 7 seconds.
-	handshakePatience = 15 * time.Second
-	readPatience      = 30 * time.Second
-	writePatience     = time.Minute
-	// idlePatience is longer than balancers and identity providers keep a connection that nobody uses: most for one or two minutes,
+	readHeaderTimeout = 15 * time.Second
+	readTimeout       = 30 * time.Second
+	writeTimeout      = time.Minute
+	// idleTimeout is longer than balancers and identity providers keep a connection that nobody uses: most for one or two minutes,
 	// Google Cloud for ten. Of one that we end first they may lose a request.
-	idlePatience = 11 * time.Minute
+	idleTimeout = 11 * time.Minute
 )
 
 // NewServer wraps the handler in a server whose bounds fit the route classes: slow clients lose their connection.
 func NewServer(h http.Handler, logger *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler:           h,
-		ReadHeaderTimeout: handshakePatience,
-		ReadTimeout:       readPatience,
-		WriteTimeout:      writePatience,
-		IdleTimeout:       idlePatience,
+		ReadHeaderTimeout: readHeaderTimeout,
+		ReadTimeout:       readTimeout,
+		WriteTimeout:      writeTimeout,
+		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    32 << 10,
 		ErrorLog:          slog.NewLogLogger(logger.Handler(), slog.LevelDebug), // failed handshakes
 	}

@@ -11,35 +11,35 @@ import (
 	"domicile/oidc"
 )
 
-// own makes a route of an operation for the person who is signed in, or for everybody.
-func own(operation api.Row, run handler) route {
-	return route{operation.Method, operation.Path, classAPI, run, openapi.Of(operation)}
+// selfServiceRoute makes a route of an operation for the person who is signed in, or for everybody.
+func selfServiceRoute(operation api.Spec, run handler) route {
+	return route{operation.Method, operation.Path, classAPI, run, openapi.NewRoute(operation)}
 }
 
 // listOwnSessions answers GET /api/v1/session/sessions.
 func (a *server) listOwnSessions(c *gin.Context) error {
-	who, err := a.who(c)
+	principal, err := a.currentUser(c)
 	if err != nil {
 		return err
 	}
-	sessions, err := a.SignIn.Sessions(c.Request.Context(), who)
+	sessions, err := a.SignIn.Sessions(c.Request.Context(), principal)
 	if err != nil {
 		return err
 	}
-	answer := api.OwnSessions{Sessions: make([]api.OwnSession, len(sessions))}
+	resp := api.OwnSessions{Sessions: make([]api.OwnSession, len(sessions))}
 	for i, session := range sessions {
-		answer.Sessions[i] = api.OwnSession{
-			ID: string(session.ID), Kind: session.Kind.String(), Current: session.ID == who.Session.ID,
+		resp.Sessions[i] = api.OwnSession{
+			ID: string(session.ID), Kind: session.Kind.String(), Current: session.ID == principal.Session.ID,
 			Created: session.Created.UTC(), LastSeen: session.Seen.UTCOrNil(),
-			Expires: session.End().UTC(), Browser: session.Agent, Address: session.Address,
+			Expires: session.EndsAt().UTC(), Browser: session.Agent, Address: session.Address,
 		}
 	}
-	return openapi.Answer(c, http.StatusOK, answer)
+	return openapi.Respond(c, http.StatusOK, resp)
 }
 
 // endOwnSession answers DELETE /api/v1/session/sessions/:session.
 func (a *server) endOwnSession(c *gin.Context) error {
-	who, err := a.whoMayChange(c)
+	principal, err := a.currentUserForWrite(c)
 	if err != nil {
 		return err
 	}
@@ -47,32 +47,32 @@ func (a *server) endOwnSession(c *gin.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := a.SignIn.EndSession(c.Request.Context(), who, directory.SessionID(id)); err != nil {
+	if err := a.SignIn.EndSession(c.Request.Context(), principal, directory.SessionID(id)); err != nil {
 		return err
 	}
-	if directory.SessionID(id) == who.Session.ID {
-		a.dropCookie(c, a.SignIn.SessionCookie())
+	if directory.SessionID(id) == principal.Session.ID {
+		a.deleteCookie(c, a.SignIn.SessionCookie())
 	}
-	return openapi.NoContent(c)
+	return openapi.RespondNoContent(c)
 }
 
 // endOtherSessions answers DELETE /api/v1/session/sessions: all but the present one.
 func (a *server) endOtherSessions(c *gin.Context) error {
-	who, err := a.whoMayChange(c)
+	principal, err := a.currentUserForWrite(c)
 	if err != nil {
 		return err
 	}
-	ended, err := a.SignIn.EndOtherSessions(c.Request.Context(), who)
+	ended, err := a.SignIn.EndOtherSessions(c.Request.Context(), principal)
 	if err != nil {
 		return err
 	}
-	return openapi.Answer(c, http.StatusOK, api.EndedSessions{Ended: ended})
+	return openapi.Respond(c, http.StatusOK, api.EndedSessions{Ended: ended})
 }
 
-// whoMayChange is who, for a request that changes something: another site must not be able to send it.
-func (a *server) whoMayChange(c *gin.Context) (oidc.Who, error) {
-	if !a.sameOrigin(c.Request) {
-		return oidc.Who{}, directory.Errorf(directory.KindForbidden, "", "the request did not come from one of our own pages")
+// currentUserForWrite is who, for a request that changes something: another site must not be able to send it.
+func (a *server) currentUserForWrite(c *gin.Context) (oidc.Principal, error) {
+	if !a.isSameOrigin(c.Request) {
+		return oidc.Principal{}, directory.Errorf(directory.KindForbidden, "", "the request did not come from one of our own pages")
 	}
-	return a.who(c)
+	return a.currentUser(c)
 }

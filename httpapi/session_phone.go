@@ -15,46 +15,46 @@ import (
 
 const phoneCookie = "domicile_phone" // the challenge of a code that was sent to a telephone
 
-var bodyPhoneChoice, bodyPhoneConfirmation = openapi.BodyOf[api.PhoneChoice](), openapi.BodyOf[api.PhoneConfirmation]()
+var bodyPhoneChoice, bodyPhoneConfirmation = openapi.RequestSchema[api.PhoneChoice](), openapi.RequestSchema[api.PhoneConfirmation]()
 
 // phoneRoutes are those of the signed-in person's telephone number.
 func (a *server) phoneRoutes() []route {
 	if a.Phone == nil {
 		return nil
 	}
-	few := func(next handler) handler { return a.throttled(limit.Code, next) }
+	throttle := func(next handler) handler { return a.withThrottle(limit.Code, next) }
 	return []route{
-		own(api.Do.GetOwnPhone.Row, a.getPhone),
-		own(api.Do.PutOwnPhone.Row, few(a.putPhone)),
-		own(api.Do.DeleteOwnPhone.Row, few(a.deletePhone)),
-		own(api.Do.SendPhoneCode.Row, few(a.sendPhoneCode)),
-		own(api.Do.ConfirmOwnPhone.Row, few(a.confirmPhone)),
+		selfServiceRoute(api.Do.GetOwnPhone.Spec, a.getPhone),
+		selfServiceRoute(api.Do.PutOwnPhone.Spec, throttle(a.putPhone)),
+		selfServiceRoute(api.Do.DeleteOwnPhone.Spec, throttle(a.deletePhone)),
+		selfServiceRoute(api.Do.SendPhoneCode.Spec, throttle(a.sendPhoneCode)),
+		selfServiceRoute(api.Do.ConfirmOwnPhone.Spec, throttle(a.confirmPhone)),
 	}
 }
 
-// atPerson says whose telephone number a request is about: that of the person who signed in, never of somebody for whom they act.
-func atPerson(who oidc.Who, err error) (api.At, error) {
-	if err == nil && who.Kind == directory.SessionBreakGlass {
+// newPhoneCall says whose telephone number a request is about: that of the person who signed in, never of somebody for whom they act.
+func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
+	if err == nil && principal.Kind == directory.SessionBreakGlass {
 		err = directory.Errorf(directory.KindForbidden, "", "a break-glass session is for the settings of connections only")
 	}
 	if err != nil {
-		return api.At{}, err
+		return api.Call{}, err
 	}
-	return api.At{
-		Caller: api.Caller{Actor: "user:" + string(who.User.ID), User: string(who.User.ID)}, Organization: string(who.Organization.ID),
+	return api.Call{
+		Caller: api.Caller{Actor: "user:" + string(principal.User.ID), User: string(principal.User.ID)}, Organization: string(principal.Organization.ID),
 	}, nil
 }
 
 func (a *server) getPhone(c *gin.Context) error {
-	at, err := atPerson(a.who(c))
+	call, err := newPhoneCall(a.currentUser(c))
 	if err != nil {
 		return err
 	}
-	return answerPhone(c)(a.Phone.Get(c.Request.Context(), at))
+	return phoneResponder(c)(a.Phone.Get(c.Request.Context(), call))
 }
 
 func (a *server) putPhone(c *gin.Context) error {
-	at, err := atPerson(a.whoMayChange(c))
+	call, err := newPhoneCall(a.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
@@ -62,56 +62,56 @@ func (a *server) putPhone(c *gin.Context) error {
 	if err := openapi.ReadBody(c, bodyPhoneChoice, &choice); err != nil {
 		return err
 	}
-	return answerPhone(c)(a.Phone.Choose(c.Request.Context(), at, choice))
+	return phoneResponder(c)(a.Phone.SetNumber(c.Request.Context(), call, choice))
 }
 
 func (a *server) deletePhone(c *gin.Context) error {
-	at, err := atPerson(a.whoMayChange(c))
+	call, err := newPhoneCall(a.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
-	return answerPhone(c)(a.Phone.TakeBack(c.Request.Context(), at))
+	return phoneResponder(c)(a.Phone.ResetNumber(c.Request.Context(), call))
 }
 
 func (a *server) sendPhoneCode(c *gin.Context) error {
-	at, err := atPerson(a.whoMayChange(c))
+	call, err := newPhoneCall(a.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
-	challenge, sent, err := a.Phone.SendCode(c.Request.Context(), at)
+	challenge, sent, err := a.Phone.SendCode(c.Request.Context(), call)
 	if err != nil {
 		return err
 	}
-	a.setCookie(c, a.cookieName(phoneCookie), challenge, phone.CodeLife)
-	return openapi.Answer(c, http.StatusOK, sent)
+	a.setCookie(c, a.cookieName(phoneCookie), challenge, phone.CodeTTL)
+	return openapi.Respond(c, http.StatusOK, sent)
 }
 
 func (a *server) confirmPhone(c *gin.Context) error {
-	at, err := atPerson(a.whoMayChange(c))
+	call, err := newPhoneCall(a.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
-	var typed api.PhoneConfirmation
-	if err := openapi.ReadBody(c, bodyPhoneConfirmation, &typed); err != nil {
+	var confirmation api.PhoneConfirmation
+	if err := openapi.ReadBody(c, bodyPhoneConfirmation, &confirmation); err != nil {
 		return err
 	}
 	challenge := ""
 	if cookie, err := c.Request.Cookie(a.cookieName(phoneCookie)); err == nil {
 		challenge = cookie.Value
 	}
-	n, err := a.Phone.Confirm(c.Request.Context(), at, challenge, typed)
+	n, err := a.Phone.Confirm(c.Request.Context(), call, challenge, confirmation)
 	if err != nil {
 		return err
 	}
-	a.dropCookie(c, a.cookieName(phoneCookie))
-	return openapi.Answer(c, http.StatusOK, n)
+	a.deleteCookie(c, a.cookieName(phoneCookie))
+	return openapi.Respond(c, http.StatusOK, n)
 }
 
-func answerPhone(c *gin.Context) func(api.OwnPhone, error) error {
+func phoneResponder(c *gin.Context) func(api.OwnPhone, error) error {
 	return func(n api.OwnPhone, err error) error {
 		if err != nil {
 			return err
 		}
-		return openapi.Answer(c, http.StatusOK, n)
+		return openapi.Respond(c, http.StatusOK, n)
 	}
 }

@@ -15,14 +15,14 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// telephones keep what the nodes send to them.
-type telephones struct {
+// fakePhoneSender keep what the nodes send to them.
+type fakePhoneSender struct {
 	mu       sync.Mutex
 	messages []phone.Message
 }
 
 // Send implements phone.Sender.
-func (t *telephones) Send(_ context.Context, m phone.Message) error {
+func (t *fakePhoneSender) Send(_ context.Context, m phone.Message) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.messages = append(t.messages, m)
@@ -30,101 +30,101 @@ func (t *telephones) Send(_ context.Context, m phone.Message) error {
 }
 
 const (
-	pathPhone     = "/api/v1/session/phone"
-	providedPhone = "+15550100"
-	ownPhone      = "+442079460958"
+	pathPhone   = "/api/v1/session/phone"
+	idpPhone    = "+15550100"
+	chosenPhone = "+442079460958"
 )
 
-// callers is a shop whose buyer has a telephone number from the identity provider.
-func callers(t *testing.T, policy directory.PhonePolicy) *shop {
+// newPhoneEnv is a shop whose buyer has a telephone number from the identity provider.
+func newPhoneEnv(t *testing.T, policy directory.PhonePolicy) *appEnv {
 	t.Helper()
-	s := newShop(t, false)
-	edited := fields(buyer, true, buyer)
+	s := newAppEnv(t, false)
+	edited := newUserFields(appUserEmail, true, appUserEmail)
 	edited.Attributes = `{"phoneNumbers":[{"value":"+1 555 0100","type":"work"}]}`
-	s.propose(&command.ReplaceUser{ID: s.person, UserFields: edited})
-	s.phonePolicy(policy)
+	s.propose(&command.ReplaceUser{ID: s.appUserID, UserFields: edited})
+	s.setPhonePolicy(policy)
 	return s
 }
 
-func (s *shop) phonePolicy(policy directory.PhonePolicy) {
-	s.world.t.Helper()
-	s.change(func(f *command.OrganizationFields) { f.Phone, f.BreakGlass = policy, []string{spareAddress} })
+func (s *appEnv) setPhonePolicy(policy directory.PhonePolicy) {
+	s.testEnv.t.Helper()
+	s.updateOrg(func(f *command.OrganizationFields) { f.Phone, f.BreakGlass = policy, []string{breakGlassEmail} })
 }
 
-// phone sends a request of the person's own page, to the next node each time.
-func (s *shop) phone(b *oidctest.Browser, method, below, body string, header ...string) reply {
-	s.world.t.Helper()
-	s.turn.Store((s.turn.Load() + 1) % 2)
-	return s.call(b, method, pathPhone+below, body, header...)
+// phoneRequest sends a request of the person's own page, to the next node each time.
+func (s *appEnv) phoneRequest(b *oidctest.Browser, method, subpath, body string, header ...string) reply {
+	s.testEnv.t.Helper()
+	s.activeNode.Store((s.activeNode.Load() + 1) % 2)
+	return s.doJSON(b, method, pathPhone+subpath, body, header...)
 }
 
-// heard returns what an application and a proxy are told of the person's telephone number; they have to agree.
-func (s *shop) heard(b *oidctest.Browser) (number string, verified bool) {
-	s.world.t.Helper()
-	access, _ := s.buy(s.code(b, "scope", "openid phone"))
-	a := s.backend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
+// phoneClaims returns what an application and a proxy are told of the person's telephone number; they have to agree.
+func (s *appEnv) phoneClaims(b *oidctest.Browser) (number string, verified bool) {
+	s.testEnv.t.Helper()
+	access, _ := s.redeemCode(s.obtainCode(b, "scope", "openid phone"))
+	a := s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
 	var claims struct {
 		Number   string `json:"phone_number"`
 		Verified bool   `json:"phone_number_verified"`
 		Email    string
 	}
 	if err := json.Unmarshal([]byte(a.body), &claims); err != nil || claims.Email != "" {
-		s.world.t.Fatalf("%v in %s", err, a.body)
+		s.testEnv.t.Fatalf("%v in %s", err, a.body)
 	}
 	h := s.get(b, apps.PathVerify).header
 	if h.Get(apps.HeaderPhone) != claims.Number || (h.Get(apps.HeaderPhoneVerified) == "true") != claims.Verified {
-		s.world.t.Errorf("a proxy hears %q %q, an application %+v", h.Get(apps.HeaderPhone), h.Get(apps.HeaderPhoneVerified), claims)
+		s.testEnv.t.Errorf("a proxy hears %q %q, an application %+v", h.Get(apps.HeaderPhone), h.Get(apps.HeaderPhoneVerified), claims)
 	}
 	return claims.Number, claims.Verified
 }
 
-// TestPhone: the number that somebody chose reaches applications once it is confirmed, and the provider's comes back after it. Neither
+// TestPhone_usesChosenNumberAfterConfirmation: the number that somebody chose reaches applications once it is confirmed, and the provider's comes back after it. Neither
 // numbers nor codes are in the logs.
-func TestPhone(t *testing.T) {
-	s := callers(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
-	b := s.enter(buyer)
+func TestPhone_usesChosenNumberAfterConfirmation(t *testing.T) {
+	s := newPhoneEnv(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
+	b := s.newSignedInBrowser(appUserEmail)
 	expect := func(when, want string, confirmed bool) {
 		t.Helper()
-		if number, verified := s.heard(b); number != want || verified != confirmed {
+		if number, verified := s.phoneClaims(b); number != want || verified != confirmed {
 			t.Errorf("%s: %q %t, want %q %t", when, number, verified, want, confirmed)
 		}
 	}
-	good := func(method, below, body string) {
+	mustSucceed := func(method, subpath, body string) {
 		t.Helper()
-		if a := s.phone(b, method, below, body); a.status != http.StatusOK {
-			t.Fatalf("%s %s: %d %s", method, below, a.status, a.body)
+		if a := s.phoneRequest(b, method, subpath, body); a.status != http.StatusOK {
+			t.Fatalf("%s %s: %d %s", method, subpath, a.status, a.body)
 		}
 	}
-	expect("at first", providedPhone, false)
-	good(http.MethodPut, "", `{"number":"+44 (0)20 7946 0958"}`)
-	expect("chosen", providedPhone, false)
-	good(http.MethodPost, "/code", "")
-	sent := s.telephones.messages[0]
-	good(http.MethodPost, "/confirmation", `{"code":"`+sent.Code+`"}`)
-	expect("confirmed", ownPhone, true)
+	expect("at first", idpPhone, false)
+	mustSucceed(http.MethodPut, "", `{"number":"+44 (0)20 7946 0958"}`)
+	expect("chosen", idpPhone, false)
+	mustSucceed(http.MethodPost, "/code", "")
+	sent := s.phoneSender.messages[0]
+	mustSucceed(http.MethodPost, "/confirmation", `{"code":"`+sent.Code+`"}`)
+	expect("confirmed", chosenPhone, true)
 	if o, _ := s.ledger.FSM.View().Organization(s.tenant.id); o != nil {
-		if user, _ := o.User(s.person); !strings.Contains(user.Attributes.Text(), "+1 555 0100") {
+		if user, _ := o.User(s.appUserID); !strings.Contains(user.Attributes.Text(), "+1 555 0100") {
 			t.Errorf("the identity provider sees %s", user.Attributes)
 		}
 	}
-	good(http.MethodDelete, "", "")
-	expect("taken back", providedPhone, false)
-	for what, canary := range map[string]string{"code": sent.Code, "number": ownPhone[1:], "typed number": "20 7946", "provider's number": "5550100"} {
+	mustSucceed(http.MethodDelete, "", "")
+	expect("taken back", idpPhone, false)
+	for what, canary := range map[string]string{"code": sent.Code, "number": chosenPhone[1:], "typed number": "20 7946", "provider's number": "5550100"} {
 		if strings.Contains(s.logs.String(), canary) {
 			t.Errorf("the %s is in the logs", what)
 		}
 	}
 }
 
-func TestPhone_refuses(t *testing.T) {
-	s := callers(t, directory.PhonePolicy{MayChange: true})
-	b := s.enter(buyer)
+func TestPhone_rejectsInvalidRequests(t *testing.T) {
+	s := newPhoneEnv(t, directory.PhonePolicy{MayChange: true})
+	b := s.newSignedInBrowser(appUserEmail)
 	const number = `{"number":"+442079460958"}`
 	for name, test := range map[string]struct {
-		method, below, body string
-		header              []string
-		status              int
-		part                string
+		method, subpath, body string
+		header                []string
+		status                int
+		part                  string
 	}{
 		"no country code":  {http.MethodPut, "", `{"number":"020 7946 0958"}`, nil, 400, "country code is missing"},
 		"no number":        {http.MethodPut, "", `{}`, nil, 400, "number"},
@@ -139,7 +139,7 @@ func TestPhone_refuses(t *testing.T) {
 		"half a code":      {http.MethodPost, "/confirmation", `{"code":"1234"}`, nil, 400, "8 digits"},
 		"another endpoint": {http.MethodPost, "", number, nil, 405, ""},
 	} {
-		if a := s.phone(b, test.method, test.below, test.body, test.header...); a.status != test.status || !strings.Contains(a.body, test.part) {
+		if a := s.phoneRequest(b, test.method, test.subpath, test.body, test.header...); a.status != test.status || !strings.Contains(a.body, test.part) {
 			t.Errorf("%s: %d %s", name, a.status, a.body)
 		}
 	}
@@ -147,31 +147,31 @@ func TestPhone_refuses(t *testing.T) {
 		{http.MethodGet, "", ""}, {http.MethodPut, "", number}, {http.MethodDelete, "", ""}, {http.MethodPost, "/code", ""},
 		{http.MethodPost, "/confirmation", `{"code":"12345678"}`},
 	} {
-		if a := s.phone(s.browser(), r[0], r[1], r[2]); a.status != http.StatusUnauthorized {
+		if a := s.phoneRequest(s.browser(), r[0], r[1], r[2]); a.status != http.StatusUnauthorized {
 			t.Errorf("%s %s by nobody: %d", r[0], r[1], a.status)
 		}
 	}
 	for range 5 {
-		s.phone(b, http.MethodPost, "/code", "")
+		s.phoneRequest(b, http.MethodPost, "/code", "")
 	}
-	if a := s.phone(b, http.MethodPost, "/code", ""); a.status != http.StatusTooManyRequests || a.header.Get("Retry-After") != "3600" {
+	if a := s.phoneRequest(b, http.MethodPost, "/code", ""); a.status != http.StatusTooManyRequests || a.header.Get("Retry-After") != "3600" {
 		t.Errorf("a sixth code: %d %v", a.status, a.header)
 	}
-	s.phonePolicy(directory.PhonePolicy{})
-	if a := s.phone(b, http.MethodPut, "", number); a.status != http.StatusForbidden || !strings.Contains(a.body, "identity provider") {
+	s.setPhonePolicy(directory.PhonePolicy{})
+	if a := s.phoneRequest(b, http.MethodPut, "", number); a.status != http.StatusForbidden || !strings.Contains(a.body, "identity provider") {
 		t.Errorf("without leave: %d %s", a.status, a.body)
 	}
-	if number, _ := s.heard(b); number != providedPhone {
+	if number, _ := s.phoneClaims(b); number != idpPhone {
 		t.Errorf("after all that the number is %q", number)
 	}
 }
 
 // A break-glass session acts for the root user, whose telephone number is none of its business.
-func TestPhone_breakGlass(t *testing.T) {
-	s := callers(t, directory.PhonePolicy{})
-	b := s.breakGlass(spareAddress)
+func TestPhone_rejectsBreakGlassSession(t *testing.T) {
+	s := newPhoneEnv(t, directory.PhonePolicy{})
+	b := s.newBreakGlassBrowser(breakGlassEmail)
 	for _, method := range []string{http.MethodGet, http.MethodDelete} {
-		if a := s.phone(b, method, "", ""); a.status != http.StatusForbidden {
+		if a := s.phoneRequest(b, method, "", ""); a.status != http.StatusForbidden {
 			t.Errorf("%s: %d %s", method, a.status, a.body)
 		}
 	}

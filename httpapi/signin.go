@@ -19,54 +19,54 @@ import (
 )
 
 const (
-	pathLogin    = "/login"
-	pathStart    = "/login/start"
-	pathInitiate = "/login/initiate/"
-	pathLogout   = "/logout"
-	pathCallback = "/signin-oidc"
-	regionCookie = "domicile_region"
-	fieldAnother = "another" // account than the one that the provider chose
-	fieldRegion  = "region"
-	maxTyped     = 500
-	regionMaxAge = 365 * 24 * time.Hour
+	pathLogin          = "/login"
+	pathStart          = "/login/start"
+	pathInitiate       = "/login/initiate/"
+	pathLogout         = "/logout"
+	pathCallback       = "/signin-oidc"
+	regionCookie       = "domicile_region"
+	fieldSwitchAccount = "another" // account than the one that the provider chose
+	fieldRegion        = "region"
+	maxInputLength     = 500
+	regionMaxAge       = 365 * 24 * time.Hour
 )
 
 // login answers GET /login: in which region, and who. Identity providers are given this address too, to begin a sign-in at:
 // then it names an issuer.
 func (a *server) login(c *gin.Context) error {
 	if c.Request.URL.Query().Has(fieldIssuer) {
-		return a.initiate(c)
+		return a.initiateSignIn(c)
 	}
-	if a.goOn(c, c.Query("return_to")) {
+	if a.resumeIfSignedIn(c, c.Query("return_to")) {
 		return nil
 	}
 	notice := ""
 	if c.Query(fieldUnknown) != "" {
 		notice = noticeNotHere
 	}
-	return a.show(c, http.StatusOK, a.loginPage(c, notice))
+	return a.render(c, http.StatusOK, a.newLoginPage(c, notice))
 }
 
-// loginPage asks for an address; the notice is one of our own sentences.
-func (a *server) loginPage(c *gin.Context, notice string) ui.Login {
-	return a.loginPageTo(c, notice, c.Request.FormValue("return_to"))
+// newLoginPage asks for an address; the notice is one of our own sentences.
+func (a *server) newLoginPage(c *gin.Context, notice string) ui.Login {
+	return a.newLoginPageWithReturn(c, notice, c.Request.FormValue("return_to"))
 }
 
-// loginPageTo is loginPage for a sign-in that leads to returnTo.
-func (a *server) loginPageTo(c *gin.Context, notice, returnTo string) ui.Login {
+// newLoginPageWithReturn is newLoginPage for a sign-in that leads to returnTo.
+func (a *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string) ui.Login {
 	page := ui.Login{
-		Frame: a.frame("Sign in"), Regions: a.regionLinks(c, "", returnTo), Remembered: a.remembered(c), Notice: notice,
+		Frame: a.frame("Sign in"), Regions: a.regionLinks(c, "", returnTo), Remembered: a.isRegionRemembered(c), Notice: notice,
 	}
-	if target := oidc.ReturnTo(returnTo); target != "/" {
+	if target := oidc.SanitizeReturnTo(returnTo); target != "/" {
 		page.ReturnTo = target
 	}
-	if hint := c.Query(fieldHint); directory.EmailDomain(typedAddress(hint)) != "" {
-		page.Email = directory.Cut(hint, maxTyped)
+	if hint := c.Query(fieldHint); directory.EmailDomain(normalizeEmail(hint)) != "" {
+		page.Email = directory.Truncate(hint, maxInputLength)
 	}
-	if typed := c.Request.PostForm.Get("email"); typed != "" { // to be mended, not typed again
-		page.Email = directory.Cut(typed, maxTyped)
+	if email := c.Request.PostForm.Get("email"); email != "" { // to be mended, not typed again
+		page.Email = directory.Truncate(email, maxInputLength)
 	}
-	page.Local, page.Back, page.Self = a.localLink("", page.ReturnTo), wayBack(page.ReturnTo), toward(pathLogin, page.ReturnTo)
+	page.Local, page.Back, page.Self = a.localSignInURL("", page.ReturnTo), abandonURL(page.ReturnTo), withReturnTo(pathLogin, page.ReturnTo)
 	return page
 }
 
@@ -76,16 +76,16 @@ func (a *server) loginOrganization(c *gin.Context) error {
 	organization, ok, err := a.SignIn.Organization(c.Request.Context(), slug)
 	switch {
 	case err != nil:
-		return a.unavailable(c, true)
+		return a.renderUnavailable(c, true)
 	case !ok:
-		return a.show(c, http.StatusNotFound, a.loginPage(c, noticeUnknownOrganization))
+		return a.render(c, http.StatusNotFound, a.newLoginPage(c, noticeUnknownOrganization))
 	}
-	page := a.loginPage(c, "")
+	page := a.newLoginPage(c, "")
 	page.Regions = a.regionLinks(c, "/"+organization.Slug, page.ReturnTo)
-	page.Organization, page.Slug, page.Plain = organization.Name, organization.Slug, toward(pathLogin, page.ReturnTo)
-	page.Self = toward(pathLogin+"/"+organization.Slug, page.ReturnTo)
-	page.Local = a.localLink(organization.Slug, page.ReturnTo)
-	return a.show(c, http.StatusOK, page)
+	page.Organization, page.Slug, page.Plain = organization.Name, organization.Slug, withReturnTo(pathLogin, page.ReturnTo)
+	page.Self = withReturnTo(pathLogin+"/"+organization.Slug, page.ReturnTo)
+	page.Local = a.localSignInURL(organization.Slug, page.ReturnTo)
+	return a.render(c, http.StatusOK, page)
 }
 
 // regionLinks lists the regions. Each other region leads to the application that waits at returnTo, or else to the same page over
@@ -93,102 +93,102 @@ func (a *server) loginOrganization(c *gin.Context) error {
 func (a *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Region {
 	links := make([]ui.Region, 0, len(a.Regions))
 	for _, region := range a.Regions {
-		link := cmp.Or(a.beginsIn(c, region, returnTo), region.LoginURL+path)
+		link := cmp.Or(a.appSignInURL(c, region, returnTo), region.LoginURL+path)
 		links = append(links, ui.Region{ID: region.ID, Name: region.Name, URL: link, Current: region.ID == a.Region.ID})
 	}
 	return links
 }
 
-// remembered reports whether this browser signed in here before. The cookie holds the region's id and nothing else.
-func (a *server) remembered(c *gin.Context) bool {
+// isRegionRemembered reports whether this browser signed in here before. The cookie holds the region's id and nothing else.
+func (a *server) isRegionRemembered(c *gin.Context) bool {
 	cookie, err := c.Request.Cookie(a.cookieName(regionCookie))
 	return err == nil && cookie.Value == a.Region.ID
 }
 
 // startSignIn answers POST /login/start: on to the identity provider.
 func (a *server) startSignIn(c *gin.Context) error {
-	if !a.sameOrigin(c.Request) {
-		return a.refuseForm(c)
+	if !a.isSameOrigin(c.Request) {
+		return a.rejectCrossOriginForm(c)
 	}
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form cannot be read, or is too large")
 	}
 	form := c.Request.PostForm
 	if id := form.Get(fieldRegion); id != "" {
-		return a.moveTo(c, id, form.Get("email"), form.Get("return_to"))
+		return a.switchRegion(c, id, form.Get("email"), form.Get("return_to"))
 	}
 	request := oidc.StartRequest{
-		Email:            typedAddress(form.Get("email")),
-		OrganizationSlug: a.typedOrganization(c, form.Get("organization"), false),
+		Email:            normalizeEmail(form.Get("email")),
+		OrganizationSlug: a.resolveSlug(c, form.Get("organization"), false),
 		Connection:       directory.ConnectionID(form.Get("connection")),
 		ReturnTo:         form.Get("return_to"),
 		Cookies:          c.Request.Cookies(),
 	}
-	request.Demand = oidc.Demand{Login: form.Get(fieldAnother) == "login", Select: form.Has(fieldAnother)}
-	if !request.Demand.Select && a.isAlready(c, request) && a.goOn(c, request.ReturnTo) {
+	request.Requirements = oidc.AuthRequirements{Login: form.Get(fieldSwitchAccount) == "login", Select: form.Has(fieldSwitchAccount)}
+	if !request.Requirements.Select && a.isAlreadySignedIn(c, request) && a.resumeIfSignedIn(c, request.ReturnTo) {
 		return nil
 	}
-	return a.begin(c, request)
+	return a.beginSignIn(c, request)
 }
 
-// moveTo sends the browser to another region: by way of the application that waits at returnTo, or else to the sign-in page, with
+// switchRegion sends the browser to another region: by way of the application that waits at returnTo, or else to the sign-in page, with
 // the address that was typed here, which the person would type there next.
-func (a *server) moveTo(c *gin.Context, id, typed, returnTo string) error {
+func (a *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
 	for _, region := range a.Regions {
 		if region.ID != id {
 			continue
 		}
-		if link := a.beginsIn(c, region, returnTo); link != "" {
-			return leave(c, link)
+		if link := a.appSignInURL(c, region, returnTo); link != "" {
+			return redirectExternal(c, link)
 		}
 		query := ""
-		if email := typedAddress(typed); directory.EmailDomain(email) != "" {
+		if email := normalizeEmail(input); directory.EmailDomain(email) != "" {
 			query = "?" + url.Values{fieldHint: {email}}.Encode()
 		}
-		return leave(c, region.LoginURL+query)
+		return redirectExternal(c, region.LoginURL+query)
 	}
 	return redirect(c, pathLogin)
 }
 
-// isAlready reports whether the person who wants to sign in is signed in: in another tab, since this one showed its form.
-func (a *server) isAlready(c *gin.Context, request oidc.StartRequest) bool {
-	who, err := a.who(c)
+// isAlreadySignedIn reports whether the person who wants to sign in is signed in: in another tab, since this one showed its form.
+func (a *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) bool {
+	principal, err := a.currentUser(c)
 	if err != nil {
 		return false
 	}
 	email := directory.Fold(request.Email)
-	return email == "" && (request.OrganizationSlug == "" || request.OrganizationSlug == who.Organization.Slug) ||
-		email != "" && (email == who.User.Email() || email == directory.Fold(who.User.UserName))
+	return email == "" && (request.OrganizationSlug == "" || request.OrganizationSlug == principal.Organization.Slug) ||
+		email != "" && (email == principal.User.Email() || email == directory.Fold(principal.User.UserName))
 }
 
-// begin sends the browser to the identity provider, or says why not.
-func (a *server) begin(c *gin.Context, request oidc.StartRequest) error {
-	if err := a.toProvider(c, request); err != nil {
-		return a.refuseSignIn(c, err, request)
+// beginSignIn sends the browser to the identity provider, or says why not.
+func (a *server) beginSignIn(c *gin.Context, request oidc.StartRequest) error {
+	if err := a.redirectToProvider(c, request); err != nil {
+		return a.renderSignInRefusal(c, err, request)
 	}
 	return nil
 }
 
-// toProvider sends the browser to the identity provider; with an error it has answered nothing.
-func (a *server) toProvider(c *gin.Context, request oidc.StartRequest) error {
-	way := a.shorten(c, request.ReturnTo)
-	_, demand := a.waiting(c, request.ReturnTo)
-	demand.Login, demand.Select = demand.Login || request.Demand.Login, demand.Select || request.Demand.Select
-	request.Demand = demand
+// redirectToProvider sends the browser to the identity provider; with an error it has answered nothing.
+func (a *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) error {
+	target := a.shortenReturnURL(c, request.ReturnTo)
+	_, demand := a.pendingApplication(c, request.ReturnTo)
+	demand.Login, demand.Select = demand.Login || request.Requirements.Login, demand.Select || request.Requirements.Select
+	request.Requirements = demand
 	request.UserAgent, request.Address = c.Request.UserAgent(), c.ClientIP()
 	start := request
-	start.ReturnTo, start.Beside = way.short, len(way.long)
+	start.ReturnTo, start.ExtraCookieBytes = target.short, len(target.long)
 	redirect, err := a.SignIn.Start(c.Request.Context(), start)
 	if err != nil {
 		return err
 	}
 	for _, name := range redirect.Drop {
-		a.dropCookie(c, name)
+		a.deleteCookie(c, name)
 	}
-	if way.long != "" {
-		a.setWay(c, way.short, way.long)
+	if target.long != "" {
+		a.setReturnCookie(c, target.short, target.long)
 	}
-	a.setTransaction(c, redirect)
+	a.setTransactionCookie(c, redirect)
 	a.setCookie(c, a.cookieName(regionCookie), a.Region.ID, regionMaxAge)
 	c.Redirect(http.StatusSeeOther, redirect.URL)
 	return nil
@@ -200,18 +200,18 @@ func (a *server) toProvider(c *gin.Context, request oidc.StartRequest) error {
 func (a *server) finishSignIn(c *gin.Context) error {
 	switch {
 	case c.Request.Method == http.MethodHead: // looking must not use up the code
-		return statusRefusal(http.StatusMethodNotAllowed)
-	case isAhead(c.Request): // nor must a browser that only guesses that the person will come here; it asks again then
-		return &refusal{status: http.StatusTooEarly, title: http.StatusText(http.StatusTooEarly), detail: "come again with the person"}
+		return routingError(http.StatusMethodNotAllowed)
+	case isPrefetch(c.Request): // nor must a browser that only guesses that the person will come here; it asks again then
+		return &httpError{status: http.StatusTooEarly, title: http.StatusText(http.StatusTooEarly), detail: "come again with the person"}
 	}
-	if wait := a.Limiter.Spent(c.ClientIP(), limit.Failure); wait > 0 { // the provider is not asked in vain
-		return tooMany(wait, "too many sign-ins from your network have failed; wait a little and try again")
+	if wait := a.Limiter.Peek(c.ClientIP(), limit.Failure); wait > 0 { // the provider is not asked in vain
+		return rateLimitError(wait, "too many sign-ins from your network have failed; wait a little and try again")
 	}
 	values := url.Values{} // refused by the service, which counts it
 	if err := c.Request.ParseForm(); err == nil {
 		values = c.Request.Form
 	}
-	if c.Request.Method == http.MethodPost && a.comesBare(c.Request, values) {
+	if c.Request.Method == http.MethodPost && a.shouldRetryAsGet(c.Request, values) {
 		return redirect(c, c.Request.URL.EscapedPath()+"?"+values.Encode())
 	}
 	connection := directory.ConnectionID(c.Param("connection"))
@@ -219,73 +219,73 @@ func (a *server) finishSignIn(c *gin.Context) error {
 		Connection: connection, Values: values, Cookies: c.Request.Cookies(),
 		UserAgent: c.Request.UserAgent(), Address: c.ClientIP(),
 	}
-	if name, ok := a.SignIn.TrialOf(callback); ok {
-		return a.finishTrial(c, name, callback)
+	if name, ok := a.SignIn.FindTestSignIn(callback); ok {
+		return a.finishTestSignIn(c, name, callback)
 	}
 	done, err := a.SignIn.Finish(c.Request.Context(), callback)
 	if err != nil {
-		a.refuseCallback(c, err, values)
-		return a.startOver(c, err, connection)
+		a.recordCallbackFailure(c, err, values)
+		return a.retryFailedSignIn(c, err, connection)
 	}
-	a.dropCookie(c, done.TransactionCookie)
-	a.dropCookies(c, a.visitCookie())
+	a.deleteCookie(c, done.TransactionCookie)
+	a.deleteCookiesIfSet(c, a.linkCookieName())
 	a.setCookie(c, a.SignIn.SessionCookie(), done.SessionToken.Reveal(), done.Lifetime)
-	a.keepHint(c, done)
-	return a.arrive(c, done.ReturnTo)
+	a.setLogoutHint(c, done)
+	return a.redirectAfterSignIn(c, done.ReturnTo)
 }
 
-// isAhead reports whether a browser fetches a page before anybody wants to see it (Fetch, Sec-Purpose).
-func isAhead(r *http.Request) bool {
+// isPrefetch reports whether a browser fetches a page before anybody wants to see it (Fetch, Sec-Purpose).
+func isPrefetch(r *http.Request) bool {
 	return strings.HasPrefix(r.Header.Get("Sec-Purpose"), "prefetch")
 }
 
-// comesBare reports whether a form of the provider's page came without the cookie of its sign-in, and may be asked for again with GET.
+// shouldRetryAsGet reports whether a form of the provider's page came without the cookie of its sign-in, and may be asked for again with GET.
 // To a form of another site browsers add only cookies with SameSite=None, which development without encryption cannot set, and a
 // second form comes after the first has used the cookie up: then the others tell who is signed in. Tokens stay out of addresses.
-func (a *server) comesBare(r *http.Request, values url.Values) bool {
+func (a *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
 	return !hasCookie(r, a.SignIn.TransactionCookie(values)) && values.Get("state") != "" &&
-		!values.Has("id_token") && !values.Has("access_token") && len(values.Encode()) <= maxRepeated
+		!values.Has("id_token") && !values.Has("access_token") && len(values.Encode()) <= maxRedirectQuery
 }
 
-// startOver answers a callback that signed nobody in: where the sign-in was only lost, or came twice, the person goes on, by a new
+// retryFailedSignIn answers a callback that signed nobody in: where the sign-in was only lost, or came twice, the person goes on, by a new
 // attempt if need be, which the provider answers by itself; all others are told.
-func (a *server) startOver(c *gin.Context, err error, connection directory.ConnectionID) error {
+func (a *server) retryFailedSignIn(c *gin.Context, err error, connection directory.ConnectionID) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
 		return err
 	}
-	_, demand := a.waiting(c, refusal.ReturnTo)
+	_, demand := a.pendingApplication(c, refusal.ReturnTo)
 	switch {
-	case refusals.ComesAgain(refusal) && demand == (oidc.Demand{}) && a.signedIn(c):
-		return redirect(c, oidc.ReturnTo(refusal.ReturnTo))
-	case refusal.Again != nil:
-		again := *refusal.Again
-		again.Cookies = c.Request.Cookies()
-		if a.toProvider(c, again) == nil {
+	case refusals.MayBeRepeatedCallback(refusal) && demand == (oidc.AuthRequirements{}) && a.isSignedIn(c):
+		return redirect(c, oidc.SanitizeReturnTo(refusal.ReturnTo))
+	case refusal.Retry != nil:
+		retry := *refusal.Retry
+		retry.Cookies = c.Request.Cookies()
+		if a.redirectToProvider(c, retry) == nil {
 			return nil
 		}
 	}
-	return a.refuseSignIn(c, err, oidc.StartRequest{Connection: connection})
+	return a.renderSignInRefusal(c, err, oidc.StartRequest{Connection: connection})
 }
 
-// refuseCallback deletes the cookie of a sign-in that finishes nothing any more, and counts the failure. Where we are the ones
+// recordCallbackFailure deletes the cookie of a sign-in that finishes nothing any more, and counts the failure. Where we are the ones
 // who could not, and the code is still unused, the same callback may come again.
-func (a *server) refuseCallback(c *gin.Context, err error, values url.Values) {
+func (a *server) recordCallbackFailure(c *gin.Context, err error, values url.Values) {
 	refusal, _ := errors.AsType[*oidc.Refusal](err)
-	ours := directory.KindOf(err) == directory.KindUnavailable
-	if ours && (refusal == nil || !refusal.Spent) {
+	unavailable := directory.KindOf(err) == directory.KindUnavailable
+	if unavailable && (refusal == nil || !refusal.CodeUsed) {
 		return
 	}
 	if name := a.SignIn.TransactionCookie(values); hasCookie(c.Request, name) {
-		a.dropCookie(c, name)
+		a.deleteCookie(c, name)
 	}
-	if !ours {
+	if !unavailable {
 		a.Limiter.Charge(c.ClientIP(), limit.Failure)
 	}
 }
 
-// signedIn reports whether this browser has a session that this node knows to be open.
-func (a *server) signedIn(c *gin.Context) bool {
+// isSignedIn reports whether this browser has a session that this node knows to be open.
+func (a *server) isSignedIn(c *gin.Context) bool {
 	token := a.sessionToken(c.Request)
 	if token == "" {
 		return false
@@ -294,8 +294,8 @@ func (a *server) signedIn(c *gin.Context) bool {
 	return err == nil
 }
 
-// refuseSignIn shows why nobody was signed in: a fixed text by class of reason, and a reference.
-func (a *server) refuseSignIn(c *gin.Context, err error, request oidc.StartRequest) error {
+// renderSignInRefusal shows why nobody was signed in: a fixed text by class of reason, and a reference.
+func (a *server) renderSignInRefusal(c *gin.Context, err error, request oidc.StartRequest) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
 		return err
@@ -307,28 +307,28 @@ func (a *server) refuseSignIn(c *gin.Context, err error, request oidc.StartReque
 		if request.OrganizationSlug != "" {
 			notice = noticeUnknownOrganization
 		}
-		return a.show(c, http.StatusNotFound, a.loginPageTo(c, notice, request.ReturnTo))
+		return a.render(c, http.StatusNotFound, a.newLoginPageWithReturn(c, notice, request.ReturnTo))
 	}
-	about(c, cmp.Or(string(refusal.Connection), string(request.Connection), request.OrganizationSlug, directory.EmailDomain(request.Email)))
-	said := refusals.OfSignIn(refusal)
-	page := said.Message
+	setBrandOrganization(c, cmp.Or(string(refusal.Connection), string(request.Connection), request.OrganizationSlug, directory.EmailDomain(request.Email)))
+	response := refusals.SignInPage(refusal)
+	page := response.Message
 	page.Frame = a.frame(page.Heading)
 	page.Reference = refusal.Reference
-	returnTo := oidc.ReturnTo(cmp.Or(refusal.ReturnTo, request.ReturnTo))
-	page.Back = wayBack(returnTo)
+	returnTo := oidc.SanitizeReturnTo(cmp.Or(refusal.ReturnTo, request.ReturnTo))
+	page.Back = abandonURL(returnTo)
 	if page.Link == "" {
-		page.Link = pathLogin + harmless(url.Values{"return_to": {returnTo}})
+		page.Link = pathLogin + safeQuery(url.Values{"return_to": {returnTo}})
 		connection := string(cmp.Or(request.Connection, refusal.Connection))
 		page.ReturnTo = returnTo
 		if class != oidc.ClassInvalid && class != oidc.ClassNotProvisioned {
 			page.Retry = connection
 		}
-		if refusals.AnotherMay(refusal) {
-			page.Another, page.Login = connection, refusal.Chosen
+		if refusals.MayWorkWithAnotherAccount(refusal) {
+			page.Another, page.Login = connection, refusal.SelectAccount
 		}
 	}
-	if said.Status == http.StatusServiceUnavailable {
-		c.Writer.Header().Set("Retry-After", retryPage)
+	if response.Status == http.StatusServiceUnavailable {
+		c.Writer.Header().Set("Retry-After", pageRetrySeconds)
 	}
-	return a.show(c, said.Status, page)
+	return a.render(c, response.Status, page)
 }

@@ -20,11 +20,11 @@ import (
 
 // Each test of this file is an attack that worked somewhere. The numbers are stable names; gaps belong to other packages.
 
-// TestAttacks_answersOfTheProvider are attacks in what the provider, or who stands in its place, sends.
-func TestAttacks_answersOfTheProvider(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
+// TestAttacks_idpResponses are attacks in what the provider, or who stands in its place, sends.
+func TestAttacks_idpResponses(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	rsa := jose.RS256
 	tests := []struct {
 		name      string
@@ -91,12 +91,12 @@ func TestAttacks_answersOfTheProvider(t *testing.T) {
 			w.t = t
 			// Each algorithm is new to a fresh copy of the metadata.
 			w.ledger.Advance(25 * time.Hour)
-			acme.script(test.algorithm)
+			acme.configureIdP(test.algorithm)
 			b := w.browser()
-			at, _ := w.start(b, url.Values{"email": {"alice@acme.example"}})
-			acme.script(test.algorithm, test.faults...)
-			a := w.get(b, w.authorize(b, at, "alice@acme.example"))
-			w.refused(b, a, test.want)
+			authURL, _ := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			acme.configureIdP(test.algorithm, test.faults...)
+			a := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example"))
+			w.wantRefusal(b, a, test.want)
 			if test.want == oidc.ReasonRequest && a.status != http.StatusBadRequest {
 				t.Errorf("status %d", a.status)
 			}
@@ -106,15 +106,15 @@ func TestAttacks_answersOfTheProvider(t *testing.T) {
 		})
 	}
 	w.t = t
-	acme.script("")
+	acme.configureIdP("")
 	w.ledger.Advance(25 * time.Hour)
 	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("afterwards a correct sign-in is refused: %d\n%s", done.status, done.body)
 	}
 }
 
-// TestQuirks are oddities of honest providers that must not lock people out.
-func TestQuirks(t *testing.T) {
+// TestSignIn_toleratesIdPQuirks are oddities of honest providers that must not lock people out.
+func TestSignIn_toleratesIdPQuirks(t *testing.T) {
 	tests := []struct {
 		name   string
 		faults []oidctest.Fault
@@ -129,10 +129,10 @@ func TestQuirks(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			w := newWorld(t, false)
-			acme := w.tenant("acme", "acme.example")
-			acme.both("sub-alice", "alice@acme.example")
-			acme.script("", test.faults...)
+			w := newTestEnv(t, false)
+			acme := w.addTenant("acme", "acme.example")
+			acme.addProvisionedUser("sub-alice", "alice@acme.example")
+			acme.configureIdP("", test.faults...)
 			if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 				t.Errorf("callback: %d %v", done.status, w.logs.last("sign-in refused"))
 			}
@@ -140,10 +140,10 @@ func TestQuirks(t *testing.T) {
 	}
 	for _, algorithm := range []jose.SignatureAlgorithm{jose.RS256, jose.PS256, jose.ES256, jose.EdDSA} {
 		t.Run(string(algorithm), func(t *testing.T) {
-			w := newWorld(t, false)
-			acme := w.tenant("acme", "acme.example")
-			acme.both("sub-alice", "alice@acme.example")
-			acme.script(algorithm)
+			w := newTestEnv(t, false)
+			acme := w.addTenant("acme", "acme.example")
+			acme.addProvisionedUser("sub-alice", "alice@acme.example")
+			acme.configureIdP(algorithm)
 			if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 				t.Errorf("callback: %d %v", done.status, w.logs.last("sign-in refused"))
 			}
@@ -152,11 +152,11 @@ func TestQuirks(t *testing.T) {
 }
 
 // TestAttack13: a callback that this browser did not begin. No code goes to the provider.
-func TestAttack13_callbackOfAnotherBrowser(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	callback := w.callback(w.browser(), "alice@acme.example", "/")
+func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	callback := w.signInUntilCallback(w.browser(), "alice@acme.example", "/")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
@@ -180,8 +180,8 @@ func TestAttack13_callbackOfAnotherBrowser(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
 			b := w.browser()
-			w.start(b, url.Values{"email": {"alice@acme.example"}}) // a transaction of its own, of another state
-			w.refused(b, w.get(b, test.target), test.want)
+			w.startSignIn(b, url.Values{"email": {"alice@acme.example"}}) // a transaction of its own, of another state
+			w.wantRefusal(b, w.get(b, test.target), test.want)
 		})
 	}
 	if n := acme.provider.Count(oidctest.EndpointToken); n != 0 {
@@ -190,13 +190,13 @@ func TestAttack13_callbackOfAnotherBrowser(t *testing.T) {
 }
 
 // TestAttack14: a transaction of one connection at the callback of another.
-func TestAttack14_callbackOfAnotherConnection(t *testing.T) {
-	w := newWorld(t, false)
-	acme, evil := w.tenant("acme", "acme.example"), w.tenant("evil", "evil.example")
-	acme.both("sub-alice", "alice@acme.example")
+func TestAttack14_callbackForAnotherConnection(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
-	callback := w.callback(b, "alice@acme.example", "/")
-	w.refused(b, w.get(b, strings.Replace(callback, string(acme.connection), string(evil.connection), 1)), oidc.ReasonOtherConnection)
+	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
+	w.wantRefusal(b, w.get(b, strings.Replace(callback, string(acme.connection), string(evil.connection), 1)), oidc.ReasonOtherConnection)
 	if acme.provider.Count(oidctest.EndpointToken)+evil.provider.Count(oidctest.EndpointToken) != 0 {
 		t.Error("the code was sent to a provider")
 	}
@@ -205,46 +205,46 @@ func TestAttack14_callbackOfAnotherConnection(t *testing.T) {
 // TestAttack17: a provider whose document sends browsers to another provider. That one does not know our redirect URI, so
 // it is enough that each connection has its own.
 func TestAttack17_redirectPerConnection(t *testing.T) {
-	w := newWorld(t, false)
-	acme, evil := w.tenant("acme", "acme.example"), w.tenant("evil", "evil.example")
-	acme.both("sub-alice", "alice@acme.example")
+	w := newTestEnv(t, false)
+	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	evil.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}, Foreign: acme.provider.Issuer()})
 	b := w.browser()
-	at, _ := w.start(b, url.Values{"email": {"x@evil.example"}})
-	forged := strings.Replace(at, "client-evil", "client-acme", 1)
+	authURL, _ := w.startSignIn(b, url.Values{"email": {"x@evil.example"}})
+	forged := strings.Replace(authURL, "client-evil", "client-acme", 1)
 	if page := w.get(b, forged); page.status < 400 || page.header.Get("Location") != "" {
 		t.Errorf("the honest provider took a foreign redirect URI: %d", page.status)
 	}
 }
 
 func TestAttack20_replay(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	acme.script("", oidctest.CodeReusable) // so that only the ledger stands in the way
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	acme.configureIdP("", oidctest.CodeReusable) // so that only the ledger stands in the way
 	b := w.browser()
-	callback := w.callback(b, "alice@acme.example", "/")
+	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 	thief := w.browser()
-	thief.SetCookies(w.appURL(), w.cookies(b, "domicile_tx_"))
+	thief.SetCookies(w.serverURL(), w.cookies(b, "domicile_tx_"))
 	if done := w.get(b, callback); done.status != http.StatusSeeOther {
 		t.Fatalf("callback: %d", done.status)
 	}
-	w.refused(thief, w.get(thief, callback), oidc.ReasonReplayed)
+	w.wantRefusal(thief, w.get(thief, callback), oidc.ReasonReplayed)
 	w.ledger.Advance(11 * time.Minute)
 	late := w.browser()
-	late.SetCookies(w.appURL(), w.cookies(thief, "domicile_tx_"))
-	if done := w.get(late, callback); done.status < 400 && !anew(done) {
+	late.SetCookies(w.serverURL(), w.cookies(thief, "domicile_tx_"))
+	if done := w.get(late, callback); done.status < 400 && !startsNewAttempt(done) {
 		t.Errorf("the replay works later: %d", done.status)
 	}
 }
 
 func TestAttack20_replayOnTwoNodesAtOnce(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	acme.script("", oidctest.CodeReusable)
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	acme.configureIdP("", oidctest.CodeReusable)
 	b := w.browser()
-	callback := w.callback(b, "alice@acme.example", "/")
+	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
@@ -268,20 +268,20 @@ func TestAttack20_replayOnTwoNodesAtOnce(t *testing.T) {
 		})
 	}
 	group.Wait()
-	won := 0
-	for _, opened := range sessions {
-		if opened {
-			won++
+	opened := 0
+	for _, ok := range sessions {
+		if ok {
+			opened++
 		}
 	}
-	if won != 1 {
-		t.Errorf("%d of %v won", won, statuses)
+	if opened != 1 {
+		t.Errorf("%d of %v won", opened, statuses)
 	}
 }
 
-func TestAttack21_connectionChangedMeanwhile(t *testing.T) {
+func TestAttack21_connectionChangedDuringSignIn(t *testing.T) {
 	changes := map[string]func(*tenant){
-		"disabled": func(x *tenant) { x.connect(false) },
+		"disabled": func(x *tenant) { x.putConnection(false) },
 		"another client": func(x *tenant) {
 			x.propose(&command.PutConnection{
 				ID: x.connection, Issuer: x.provider.Issuer(), ClientID: "another", ClientSecret: []byte("sealed"), Enabled: true,
@@ -290,13 +290,13 @@ func TestAttack21_connectionChangedMeanwhile(t *testing.T) {
 		},
 		"stricter": func(x *tenant) {
 			x.settings.ACRValues = []string{"phr"}
-			x.connect(true)
+			x.putConnection(true)
 		},
 		"deleted": func(x *tenant) { x.propose(&command.DeleteConnection{ID: x.connection}) },
 		"made anew": func(x *tenant) {
 			x.propose(&command.DeleteConnection{ID: x.connection})
-			x.world.ledger.Advance(time.Second)
-			x.connect(true)
+			x.env.ledger.Advance(time.Second)
+			x.putConnection(true)
 		},
 		"organization deleted": func(x *tenant) {
 			x.propose(&command.DeleteOrganization{})
@@ -304,13 +304,13 @@ func TestAttack21_connectionChangedMeanwhile(t *testing.T) {
 	}
 	for name, change := range changes {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, false)
-			acme := w.tenant("acme", "acme.example")
-			acme.both("sub-alice", "alice@acme.example")
+			w := newTestEnv(t, false)
+			acme := w.addTenant("acme", "acme.example")
+			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			b := w.browser()
-			callback := w.callback(b, "alice@acme.example", "/")
+			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 			change(acme)
-			w.refused(b, w.get(b, callback), oidc.ReasonConnectionChanged)
+			w.wantRefusal(b, w.get(b, callback), oidc.ReasonConnectionChanged)
 			if acme.provider.Count(oidctest.EndpointToken) != 0 {
 				t.Error("the code was sent to the provider")
 			}
@@ -319,23 +319,23 @@ func TestAttack21_connectionChangedMeanwhile(t *testing.T) {
 }
 
 func TestAttack22_transactionCookie(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	tests := []struct {
 		name   string
 		tamper func(b *oidctest.Browser, c *http.Cookie)
 		want   oidc.Reason
 	}{
 		{"tampered", func(_ *oidctest.Browser, c *http.Cookie) {
-			c.Value = c.Value[:len(c.Value)/2] + flip(c.Value[len(c.Value)/2]) + c.Value[len(c.Value)/2+1:]
+			c.Value = c.Value[:len(c.Value)/2] + differentChar(c.Value[len(c.Value)/2]) + c.Value[len(c.Value)/2+1:]
 		}, oidc.ReasonTransactionInvalid},
 		{"cut", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = c.Value[:40] }, oidc.ReasonTransactionInvalid},
 		{"empty", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = "" }, oidc.ReasonTransactionInvalid},
 		{"endless", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = strings.Repeat("A", 5000) }, oidc.ReasonTransactionInvalid},
 		{"of another sign-in", func(b *oidctest.Browser, c *http.Cookie) {
 			old := c.Name
-			w.start(b, url.Values{"email": {"alice@acme.example"}})
+			w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			for _, other := range w.cookies(b, "domicile_tx_") {
 				if other.Name != old {
 					c.Value = other.Value
@@ -351,22 +351,22 @@ func TestAttack22_transactionCookie(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
 			b := w.browser()
-			callback := w.callback(b, "alice@acme.example", "/")
+			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 			cookie := w.cookies(b, "domicile_tx_")[0]
 			test.tamper(b, cookie)
 			// The browser's jar would drop an expired cookie; an attacker's does not.
 			fresh := w.browser()
-			fresh.SetCookies(w.appURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
-			w.refused(fresh, w.get(fresh, callback), test.want)
+			fresh.SetCookies(w.serverURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
+			w.wantRefusal(fresh, w.get(fresh, callback), test.want)
 		})
 	}
 }
 
 // foreignTransaction is a cookie that another region's node with the same keys made.
-func (w *world) foreignTransaction(x *tenant) string {
+func (w *testEnv) foreignTransaction(x *tenant) string {
 	w.t.Helper()
 	service := oidc.New(oidc.Deps{
-		Proposer: w.ledger, Viewer: w.ledger, Keyring: w.parts.Keyring, Identity: state.Identity{Region: "eu", Cluster: home.Cluster},
+		Proposer: w.ledger, Viewer: w.ledger, Keyring: w.parts.Keyring, Identity: state.Identity{Region: "eu", Cluster: testIdentity.Cluster},
 		Region: directory.Region{ID: "eu", URL: w.server.URL, LoginURL: w.server.URL + "/login"}, HTTP: w.parts.Providers.HTTP(), Now: w.ledger.Now,
 	})
 	redirect, err := service.Start(w.t.Context(), oidc.StartRequest{Connection: x.connection})
@@ -376,7 +376,7 @@ func (w *world) foreignTransaction(x *tenant) string {
 	return redirect.CookieValue
 }
 
-func flip(c byte) string {
+func differentChar(c byte) string {
 	if c == 'A' {
 		return "B"
 	}
@@ -384,43 +384,43 @@ func flip(c byte) string {
 }
 
 // TestAttack24: a tenant's provider speaks of another tenant's people.
-func TestAttack24_addressOfAnotherTenant(t *testing.T) {
-	w := newWorld(t, false)
-	acme, evil := w.tenant("acme", "acme.example"), w.tenant("evil", "evil.example")
-	acme.both("sub-alice", "alice@acme.example")
-	evil.person("sub-alice", "alice@acme.example", nil)
-	evil.user(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
+func TestAttack24_emailFromAnotherTenant(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	evil.addIdPUser("sub-alice", "alice@acme.example", nil)
+	evil.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
 	b := w.browser()
-	at, _ := w.start(b, url.Values{"organization": {"evil"}})
-	done := w.get(b, w.authorize(b, at, "alice@acme.example"))
+	authURL, _ := w.startSignIn(b, url.Values{"organization": {"evil"}})
+	done := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example"))
 	_, session := w.session(b)
 	if organization, ok := session["organization"].(map[string]any); done.status == http.StatusSeeOther && (!ok || organization["slug"] != "evil") {
 		t.Errorf("evil's provider signed in to %v", session)
 	}
 	// Without a namesake of its own, evil's identity is nobody.
-	evil.person("sub-carol", "carol@acme.example", nil)
-	acme.user(directory.SourceSCIM, "carol@acme.example", "carol@acme.example")
+	evil.addIdPUser("sub-carol", "carol@acme.example", nil)
+	acme.addUser(directory.SourceSCIM, "carol@acme.example", "carol@acme.example")
 	b = w.browser()
-	at, _ = w.start(b, url.Values{"organization": {"evil"}})
-	w.refused(b, w.get(b, w.authorize(b, at, "carol@acme.example")), oidc.ReasonNotProvisioned)
+	authURL, _ = w.startSignIn(b, url.Values{"organization": {"evil"}})
+	w.wantRefusal(b, w.get(b, w.authenticateAtIdP(b, authURL, "carol@acme.example")), oidc.ReasonNotProvisioned)
 }
 
 // TestAttack28: the address of a person who has left, now with another subject.
-func TestAttack28_addressOfAPredecessor(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
+func TestAttack28_reusedEmailAddress(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	w.signIn(w.browser(), "alice@acme.example")
 	acme.provider.RemoveUser("sub-alice")
-	acme.person("sub-alice-2", "alice@acme.example", nil)
+	acme.addIdPUser("sub-alice-2", "alice@acme.example", nil)
 	b := w.browser()
-	w.refused(b, w.signIn(b, "alice@acme.example"), oidc.ReasonLinkConflict)
+	w.wantRefusal(b, w.signIn(b, "alice@acme.example"), oidc.ReasonLinkConflict)
 }
 
-func TestAttack31_addresses(t *testing.T) {
-	w := newWorld(t, false)
-	corp := w.tenant("corp", "corp.example")
-	corp.user(directory.SourceSCIM, "ann", "b@corp.example")
+func TestAttack31_lookalikeEmailAddresses(t *testing.T) {
+	w := newTestEnv(t, false)
+	corp := w.addTenant("corp", "corp.example")
+	corp.addUser(directory.SourceSCIM, "ann", "b@corp.example")
 	addresses := []string{
 		"a@evil.example,b@corp.example", "x@evil.example@corp.example", "b＠corp.example", "b@corp.example.evil.example",
 		"b@evilcorp.example", "\"b@corp.example\"@evil.example", "b@corp.example\x00", "b@ corp.example", "b@corp。example",
@@ -429,18 +429,18 @@ func TestAttack31_addresses(t *testing.T) {
 	for _, address := range addresses {
 		t.Run(address, func(t *testing.T) {
 			w.t = t
-			corp.person("sub-x", "login@x.example", map[string]any{
+			corp.addIdPUser("sub-x", "login@x.example", map[string]any{
 				"email": address, "email_verified": true, "preferred_username": "nobody",
 			})
 			b := w.browser()
-			at, _ := w.start(b, url.Values{"organization": {"corp"}})
-			w.refused(b, w.get(b, w.authorize(b, at, "login@x.example")), oidc.ReasonNotProvisioned)
+			authURL, _ := w.startSignIn(b, url.Values{"organization": {"corp"}})
+			w.wantRefusal(b, w.get(b, w.authenticateAtIdP(b, authURL, "login@x.example")), oidc.ReasonNotProvisioned)
 			if address == "b@corp.example\x00" {
 				return // a form may trim it
 			}
 			// Where a person types it, it may be meant for what it looks like, and the provider is told so.
-			at, page := w.start(w.browser(), url.Values{"email": {address}})
-			if at != "" && mustURL(t, at).Query().Get("login_hint") != "b@corp.example" {
+			authURL, page := w.startSignIn(w.browser(), url.Values{"email": {address}})
+			if authURL != "" && mustURL(t, authURL).Query().Get("login_hint") != "b@corp.example" {
 				t.Errorf("the address chose a provider: %d", page.status)
 			}
 		})
@@ -449,37 +449,37 @@ func TestAttack31_addresses(t *testing.T) {
 
 // TestAttack32: names of power.
 func TestAttack32_rootUser(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.user(directory.SourceRoot, "admin", "root@acme.example")
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addUser(directory.SourceRoot, "admin", "root@acme.example")
 	for _, claims := range []map[string]any{
 		{"preferred_username": "admin"},
 		{"preferred_username": "root@acme.example"},
 		{"preferred_username": "ROOT@acme.example", "upn": "Admin"},
 		{"email": "root@acme.example", "email_verified": true, "preferred_username": "nobody"},
 	} {
-		acme.person("sub-x", "login@acme.example", claims)
+		acme.addIdPUser("sub-x", "login@acme.example", claims)
 		b := w.browser()
-		at, _ := w.start(b, url.Values{"organization": {"acme"}})
-		w.refused(b, w.get(b, w.authorize(b, at, "login@acme.example")), oidc.ReasonNotProvisioned)
+		authURL, _ := w.startSignIn(b, url.Values{"organization": {"acme"}})
+		w.wantRefusal(b, w.get(b, w.authenticateAtIdP(b, authURL, "login@acme.example")), oidc.ReasonNotProvisioned)
 	}
 }
 
 func TestAttack33_deactivated(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	id := acme.both("sub-alice", "alice@acme.example")
-	never := acme.both("sub-bob", "bob@acme.example")
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	neverSignedIn := acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	w.signIn(w.browser(), "alice@acme.example")
-	acme.propose(&command.ReplaceUser{ID: id, UserFields: fields("alice@acme.example", false, "alice@acme.example")})
-	acme.propose(&command.ReplaceUser{ID: never, UserFields: fields("bob@acme.example", false, "bob@acme.example")})
+	acme.propose(&command.ReplaceUser{ID: id, UserFields: newUserFields("alice@acme.example", false, "alice@acme.example")})
+	acme.propose(&command.ReplaceUser{ID: neverSignedIn, UserFields: newUserFields("bob@acme.example", false, "bob@acme.example")})
 	for _, email := range []string{"alice@acme.example", "bob@acme.example"} {
 		b := w.browser()
-		w.refused(b, w.signIn(b, email), oidc.ReasonInactive)
+		w.wantRefusal(b, w.signIn(b, email), oidc.ReasonInactive)
 	}
 	acme.propose(&command.DeleteUser{ID: id})
 	b := w.browser()
-	w.refused(b, w.signIn(b, "alice@acme.example"), oidc.ReasonNotProvisioned)
+	w.wantRefusal(b, w.signIn(b, "alice@acme.example"), oidc.ReasonNotProvisioned)
 	if o, _ := w.ledger.FSM.View().Organization(acme.id); o.UserCount(directory.SourceSCIM) != 1 {
 		t.Errorf("%d users: somebody was created", o.UserCount(directory.SourceSCIM))
 	}
@@ -487,11 +487,11 @@ func TestAttack33_deactivated(t *testing.T) {
 
 // TestAttack45: where a sign-in may lead. The full list is tested in oidc.
 func TestAttack45_returnTo(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	for _, target := range []string{"//evil.example", "https://evil.example", "/\\evil.example", "javascript:alert(1)", "/a\r\nSet-Cookie: x=y", "/%2fevil.example"} {
 		b := w.browser()
-		done := w.get(b, w.callback(b, "alice@acme.example", target))
+		done := w.get(b, w.signInUntilCallback(b, "alice@acme.example", target))
 		if done.header.Get("Location") != "/" || len(done.header.Values("Set-Cookie")) > 3 {
 			t.Errorf("%q leads to %q", target, done.header.Get("Location"))
 		}
@@ -500,16 +500,16 @@ func TestAttack45_returnTo(t *testing.T) {
 
 // TestAttack46: a session planted before the sign-in does not become the victim's.
 func TestAttack46_fixation(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	acme.both("sub-mallory", "mallory@acme.example")
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
 	mallory := w.browser()
 	w.signIn(mallory, "mallory@acme.example")
 	planted := w.cookies(mallory, "domicile_session")
 
 	victim := w.browser()
-	victim.SetCookies(w.appURL(), planted)
+	victim.SetCookies(w.serverURL(), planted)
 	w.signIn(victim, "alice@acme.example")
 	if got := w.cookies(victim, "domicile_session"); len(got) != 1 || got[0].Value == planted[0].Value {
 		t.Error("the planted session went on")
@@ -521,11 +521,11 @@ func TestAttack46_fixation(t *testing.T) {
 
 // TestAttack48: what a provider or an owner wrote never becomes markup.
 func TestAttack48_markup(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.person("sub-alice", "alice@acme.example", map[string]any{"name": "<img src=x onerror=alert(1)>"})
-	id := acme.user(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
-	evil := fields("alice@acme.example", true, "alice@acme.example")
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"name": "<img src=x onerror=alert(1)>"})
+	id := acme.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
+	evil := newUserFields("alice@acme.example", true, "alice@acme.example")
 	evil.DisplayName = `<img src=x onerror=alert(1)>`
 	acme.propose(&command.ReplaceUser{ID: id, UserFields: evil})
 	acme.propose(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
@@ -543,10 +543,10 @@ func TestAttack48_markup(t *testing.T) {
 
 // TestAttack_prefetch: a HEAD does not use up the code.
 func TestAttack_prefetch(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
-	callback := w.callback(b, "alice@acme.example", "/")
+	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 	if a := w.do(b, http.MethodHead, callback, nil); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("HEAD: %d", a.status)
 	}

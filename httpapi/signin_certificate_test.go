@@ -16,47 +16,47 @@ import (
 
 const pathCertificate = "/.well-known/client-certificate.pem"
 
-// newCertificate puts a key with a certificate into the ledger, as the leader does.
-func (w *world) newCertificate() {
+// addCertificateKey puts a key with a certificate into the ledger, as the leader does.
+func (w *testEnv) addCertificateKey() {
 	w.t.Helper()
-	identity := home
+	identity := testIdentity
 	key, err := oidc.NewSigningKey(w.parts.Keyring, identity, w.ledger.Now(), directory.KeyCertificate, "")
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.ledger.Must("", &key)
+	w.ledger.MustApply("", &key)
 }
 
-// TestClientCertificate: anybody may have the certificate, and with it alone Entra ID lets us in.
-func TestClientCertificate(t *testing.T) {
-	c := newCloud(t, entraIssuer(tenantA), "acme.example")
+// TestClientCertificate_authenticatesAtEntraID: anybody may have the certificate, and with it alone Entra ID lets us in.
+func TestClientCertificate_authenticatesAtEntraID(t *testing.T) {
+	c := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
 	c.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
 	c.settings.AuthMethod = directory.AuthPrivateKey
-	c.connect(true)
-	c.both("sub-alice", "alice@acme.example")
-	if a := c.get(c.world.browser(), pathCertificate); a.status != http.StatusNotFound {
+	c.putConnection(true)
+	c.addProvisionedUser("sub-alice", "alice@acme.example")
+	if a := c.get(c.testEnv.browser(), pathCertificate); a.status != http.StatusNotFound {
 		t.Errorf("before there is one: %d\n%s", a.status, a.body)
 	}
-	if page := c.enterAt(c.browser(), "alice@acme.example"); page.status != http.StatusServiceUnavailable {
+	if page := c.signInViaOrgLink(c.browser(), "alice@acme.example"); page.status != http.StatusServiceUnavailable {
 		t.Errorf("a sign-in before there is one: %d", page.status)
 	}
-	c.newCertificate()
-	a := c.get(c.world.browser(), pathCertificate)
+	c.addCertificateKey()
+	a := c.get(c.testEnv.browser(), pathCertificate)
 	block, rest := pem.Decode([]byte(a.body))
 	if a.status != http.StatusOK || block == nil || len(rest) != 0 || a.header.Get("Content-Type") != "application/pem-certificate-chain" ||
 		!strings.HasPrefix(a.header.Get("Content-Disposition"), "attachment;") {
 		t.Fatalf("%d %v\n%s", a.status, a.header, a.body)
 	}
 	certificate, err := x509.ParseCertificate(block.Bytes)
-	if err != nil || certificate.Subject.CommonName != "Domicile "+home.Region {
+	if err != nil || certificate.Subject.CommonName != "Domicile "+testIdentity.Region {
 		t.Fatal(err)
 	}
 	b := c.browser()
-	c.refused(b, c.enterAt(b, "alice@acme.example"), oidc.ReasonClientSecret)
+	c.wantRefusal(b, c.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonClientSecret)
 	c.provider.SetClient(oidctest.Client{
 		ID: "client-acme", Keys: &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: certificate.PublicKey}}},
 	})
-	if done := c.enterAt(b, "alice@acme.example"); done.status != http.StatusSeeOther {
+	if done := c.signInViaOrgLink(b, "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("%d %v", done.status, c.logs.last("sign-in refused"))
 	}
 }

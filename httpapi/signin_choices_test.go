@@ -14,75 +14,75 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// TestSignIn_formPost: the answer comes as a form of the provider's page, and the cookie with it; other cookies stay as they
+// TestSignIn_supportsFormPost: the answer comes as a form of the provider's page, and the cookie with it; other cookies stay as they
 // are.
-func TestSignIn_formPost(t *testing.T) {
+func TestSignIn_supportsFormPost(t *testing.T) {
 	for name, dev := range map[string]bool{"https": false, "dev": true} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, dev)
-			acme := w.tenant("acme", "acme.example")
+			w := newTestEnv(t, dev)
+			acme := w.addTenant("acme", "acme.example")
 			acme.settings.ResponseMode = directory.ResponseFormPost
-			acme.connect(true)
-			acme.both("sub-alice", "alice@acme.example")
+			acme.putConnection(true)
+			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			b := w.browser()
-			at, page := w.start(b, url.Values{"email": {"alice@acme.example"}})
+			authURL, page := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			for _, header := range page.header.Values("Set-Cookie") {
 				transaction := strings.Contains(header, "domicile_tx_")
 				if none := strings.Contains(header, "SameSite=None"); none != (transaction && !dev) {
 					t.Errorf("cookie %s", header)
 				}
 			}
-			resp, trail, err := b.SignIn(t.Context(), at, "alice@acme.example", password)
+			resp, trail, err := b.SignIn(t.Context(), authURL, "alice@acme.example", password)
 			if err != nil || resp.StatusCode != http.StatusOK {
 				t.Fatalf("%v after %v", err, trail)
 			}
 			if status, _ := w.session(b); status != http.StatusOK {
 				t.Errorf("session: %d", status)
 			}
-			acme.script("", oidctest.ResponseError)
-			at, _ = w.start(b, url.Values{"email": {"alice@acme.example"}})
-			if resp, _, err := b.SignIn(t.Context(), at, "alice@acme.example", password); err != nil || resp.StatusCode != http.StatusForbidden {
+			acme.configureIdP("", oidctest.ResponseError)
+			authURL, _ = w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			if resp, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", password); err != nil || resp.StatusCode != http.StatusForbidden {
 				t.Errorf("a refusal by form: %v, %v", resp.StatusCode, err)
 			}
 		})
 	}
 }
 
-// TestSignIn_initiated: the provider's tile begins a sign-in, at each address that it may have been given.
-func TestSignIn_initiated(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
+// TestSignIn_canBeInitiatedByIdP: the provider's tile begins a sign-in, at each address that it may have been given.
+func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	issuer := acme.provider.Issuer()
-	own := "/login/initiate/" + string(acme.connection)
+	initiatePath := "/login/initiate/" + string(acme.connection)
 	for _, test := range []struct {
 		name, method, target string
 		form                 url.Values
-		returns              string
+		wantLocation         string
 	}{
-		{"by connection", http.MethodGet, own, nil, "/"},
-		{"by connection and issuer", http.MethodGet, own, url.Values{"iss": {issuer}, "target_link_uri": {"/deep?x=1"}}, "/deep?x=1"},
-		{"posted", http.MethodPost, own, url.Values{"iss": {issuer}, "target_link_uri": {w.server.URL + "/deep"}}, "/deep"},
+		{"by connection", http.MethodGet, initiatePath, nil, "/"},
+		{"by connection and issuer", http.MethodGet, initiatePath, url.Values{"iss": {issuer}, "target_link_uri": {"/deep?x=1"}}, "/deep?x=1"},
+		{"posted", http.MethodPost, initiatePath, url.Values{"iss": {issuer}, "target_link_uri": {w.server.URL + "/deep"}}, "/deep"},
 		{"by issuer", http.MethodGet, "/login", url.Values{"iss": {issuer}}, "/"},
 		{"by issuer, posted", http.MethodPost, "/login", url.Values{"iss": {issuer}, "login_hint": {"00u1"}}, "/"},
-		{"another's address", http.MethodGet, own, url.Values{"target_link_uri": {"https://evil.example/"}}, "/"},
-		{"an address that begins as ours", http.MethodGet, own, url.Values{"target_link_uri": {w.server.URL + ".evil.example/"}}, "/"},
-		{"user info", http.MethodGet, own, url.Values{"target_link_uri": {w.server.URL + "@evil.example/"}}, "/"},
-		{"two slashes", http.MethodGet, own, url.Values{"target_link_uri": {w.server.URL + "//evil.example/"}}, "/"},
+		{"another's address", http.MethodGet, initiatePath, url.Values{"target_link_uri": {"https://evil.example/"}}, "/"},
+		{"an address that begins as ours", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + ".evil.example/"}}, "/"},
+		{"user info", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + "@evil.example/"}}, "/"},
+		{"two slashes", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + "//evil.example/"}}, "/"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
 			b := w.browser()
 			page := w.initiate(b, test.method, test.target, test.form)
-			at := page.header.Get("Location")
-			if page.status != http.StatusSeeOther || !strings.HasPrefix(at, issuer) {
-				t.Fatalf("%d to %q", page.status, at)
+			authURL := page.header.Get("Location")
+			if page.status != http.StatusSeeOther || !strings.HasPrefix(authURL, issuer) {
+				t.Fatalf("%d to %q", page.status, authURL)
 			}
-			if u, _ := url.Parse(at); u.Query().Get("login_hint") != test.form.Get("login_hint") {
-				t.Errorf("login_hint in %q", at)
+			if u, _ := url.Parse(authURL); u.Query().Get("login_hint") != test.form.Get("login_hint") {
+				t.Errorf("login_hint in %q", authURL)
 			}
-			done := w.get(b, w.authorize(b, at, "alice@acme.example"))
-			if done.status != http.StatusSeeOther || done.header.Get("Location") != test.returns {
+			done := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example"))
+			if done.status != http.StatusSeeOther || done.header.Get("Location") != test.wantLocation {
 				t.Errorf("%d to %q", done.status, done.header.Get("Location"))
 			}
 		})
@@ -90,7 +90,7 @@ func TestSignIn_initiated(t *testing.T) {
 }
 
 // initiate asks as a browser does that another site has sent.
-func (w *world) initiate(b *oidctest.Browser, method, target string, form url.Values) reply {
+func (w *testEnv) initiate(b *oidctest.Browser, method, target string, form url.Values) reply {
 	w.t.Helper()
 	if method == http.MethodGet && len(form) > 0 {
 		target += "?" + form.Encode()
@@ -101,9 +101,9 @@ func (w *world) initiate(b *oidctest.Browser, method, target string, form url.Va
 
 // TestAttack53_initiated: foreign issuers, connections that are not there, and issuers of several lead to the generic page.
 func TestAttack53_initiated(t *testing.T) {
-	w := newWorld(t, false)
-	acme, other := w.tenant("acme", "acme.example"), w.tenant("other", "other.example")
-	own := "/login/initiate/" + string(acme.connection)
+	w := newTestEnv(t, false)
+	acme, other := w.addTenant("acme", "acme.example"), w.addTenant("other", "other.example")
+	initiatePath := "/login/initiate/" + string(acme.connection)
 	for name, test := range map[string]struct {
 		target string
 		form   url.Values
@@ -111,7 +111,7 @@ func TestAttack53_initiated(t *testing.T) {
 		"foreign issuer":                 {"/login", url.Values{"iss": {"https://evil.example"}}},
 		"empty issuer":                   {"/login", url.Values{"iss": {""}}},
 		"issuer with a slash":            {"/login", url.Values{"iss": {acme.provider.Issuer() + "/"}}},
-		"connection of another issuer":   {own, url.Values{"iss": {other.provider.Issuer()}}},
+		"connection of another issuer":   {initiatePath, url.Values{"iss": {other.provider.Issuer()}}},
 		"connection that is not there":   {"/login/initiate/nobody", nil},
 		"markup instead of a connection": {"/login/initiate/%3Cscript%3E", url.Values{"login_hint": {"<script>"}}},
 	} {
@@ -135,53 +135,53 @@ func TestAttack53_initiated(t *testing.T) {
 	}
 }
 
-// TestSignIn_sharedRedirect: where a connection has chosen it, the provider answers at the address without an id.
-func TestSignIn_sharedRedirect(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
+// TestSignIn_supportsSharedRedirectURI: where a connection has chosen it, the provider answers at the address without an id.
+func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
 	acme.settings.SharedRedirect = true
-	acme.connect(true)
+	acme.putConnection(true)
 	acme.provider.SetClient(oidctest.Client{
 		ID: "client-acme", Secret: "client secret of acme", RedirectURIs: []string{w.server.URL + "/signin-oidc"},
 	})
-	acme.both("sub-alice", "alice@acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
-	callback := w.callback(b, "alice@acme.example", "/")
-	moved := strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)
-	if moved == callback {
+	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
+	withID := strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)
+	if withID == callback {
 		t.Fatalf("the callback is %q", callback)
 	}
 	if done := w.get(b, callback); done.status != http.StatusSeeOther {
 		t.Errorf("callback: %d\n%s", done.status, done.body)
 	}
 	b = w.browser()
-	callback = w.callback(b, "alice@acme.example", "/")
-	w.refused(b, w.get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)), oidc.ReasonOtherConnection)
+	callback = w.signInUntilCallback(b, "alice@acme.example", "/")
+	w.wantRefusal(b, w.get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)), oidc.ReasonOtherConnection)
 	// The way back to another try is known although the address does not tell.
-	acme.script("", oidctest.NonceOther)
-	page := w.get(b, w.callback(b, "alice@acme.example", "/"))
+	acme.configureIdP("", oidctest.NonceOther)
+	page := w.get(b, w.signInUntilCallback(b, "alice@acme.example", "/"))
 	if !strings.Contains(page.body, `name="connection" value="`+string(acme.connection)+`"`) {
 		t.Errorf("no other try:\n%s", page.body)
 	}
 }
 
-// TestSignIn_privateKey: a provider fetches our public keys and lets us in without a secret.
-func TestSignIn_privateKey(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
+// TestSignIn_supportsPrivateKeyJWT: a provider fetches our public keys and lets us in without a secret.
+func TestSignIn_supportsPrivateKeyJWT(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
 	acme.settings.AuthMethod = directory.AuthPrivateKey
-	acme.connect(true)
+	acme.putConnection(true)
 	acme.provider.SetClient(oidctest.Client{ID: "client-acme", KeysURL: w.server.URL + "/.well-known/client-keys.json"})
-	acme.both("sub-alice", "alice@acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
 	if page := w.signIn(b, "alice@acme.example"); page.status != http.StatusServiceUnavailable {
 		t.Errorf("without a key: %d", page.status)
 	}
-	key, err := oidc.NewSigningKey(w.parts.Keyring, home, time.Now(), directory.KeyClientAssertion, "")
+	key, err := oidc.NewSigningKey(w.parts.Keyring, testIdentity, time.Now(), directory.KeyClientAssertion, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.ledger.Must("", &key)
+	w.ledger.MustApply("", &key)
 	if page := w.signIn(b, "alice@acme.example"); page.status != http.StatusSeeOther {
 		t.Errorf("with a key: %d\n%s", page.status, page.body)
 	}
@@ -192,12 +192,12 @@ func TestSignIn_privateKey(t *testing.T) {
 	}
 }
 
-// TestSessions_own: a person sees where they are signed in, and ends it; another site cannot.
-func TestSessions_own(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	acme.both("sub-bob", "bob@acme.example")
+// TestSessions_userListsAndEndsOwnSessions: a person sees where they are signed in, and ends it; another site cannot.
+func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	b, second, third, bob := w.browser(), w.browser(), w.browser(), w.browser()
 	for browser, email := range map[*oidctest.Browser]string{
 		b: "alice@acme.example", second: "alice@acme.example", third: "alice@acme.example", bob: "bob@acme.example",
@@ -233,9 +233,9 @@ func TestSessions_own(t *testing.T) {
 	if current == "" || len(others) != 2 {
 		t.Fatalf("%q %q", current, others)
 	}
-	bobs, _ := list(bob)
+	bobSession, _ := list(bob)
 	for target, want := range map[string]int{
-		path + "/" + bobs: http.StatusNotFound, path + "/nothing": http.StatusNotFound, path + "/%00": http.StatusNotFound,
+		path + "/" + bobSession: http.StatusNotFound, path + "/nothing": http.StatusNotFound, path + "/%00": http.StatusNotFound,
 	} {
 		if a := w.do(b, http.MethodDelete, target, nil, "Sec-Fetch-Site", "same-origin"); a.status != want {
 			t.Errorf("%s: %d", target, a.status)
@@ -273,14 +273,14 @@ func TestSessions_own(t *testing.T) {
 }
 
 // TestSignIn_providerCodes: what a provider says in a code of its own is told in a sentence of ours.
-func TestSignIn_secretExpired(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	acme.script("", oidctest.TokenClient)
+func TestSignIn_explainsRejectedClientSecret(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	acme.configureIdP("", oidctest.TokenClient)
 	b := w.browser()
 	page := w.signIn(b, "alice@acme.example")
-	w.refused(b, page, oidc.ReasonClientSecret)
+	w.wantRefusal(b, page, oidc.ReasonClientSecret)
 	if !strings.Contains(page.body, "administrator must fix single sign-on") {
 		t.Errorf("%s", page.body)
 	}

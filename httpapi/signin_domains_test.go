@@ -12,26 +12,26 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// subsidiary adds a second connection to a tenant's organization, with a provider of its own, for one of its domains.
-func (x *tenant) subsidiary(domain string) *tenant {
-	w := x.world
+// addSubsidiary adds a second connection to a tenant's organization, with a provider of its own, for one of its domains.
+func (x *tenant) addSubsidiary(domain string) *tenant {
+	w := x.env
 	w.t.Helper()
-	sub := &tenant{world: w, id: x.id, slug: "subsidiary", connection: directory.ConnectionID(seal.NewID()), domains: []string{domain}}
+	sub := &tenant{env: w, id: x.id, slug: "subsidiary", connection: directory.ConnectionID(seal.NewID()), domains: []string{domain}}
 	sub.settings = directory.ConnectionSettings{AuthMethod: directory.AuthBasic, JustInTime: true}
-	sub.provide()
-	sub.connect(true)
+	sub.startProvider()
+	sub.putConnection(true)
 	return sub
 }
 
-// TestSignIn_domains: of an organization with two providers everybody comes to the right one, and neither speaks for the other's
+// TestSignIn_separatesConnectionsByDomain: of an organization with two providers everybody comes to the right one, and neither speaks for the other's
 // people.
-func TestSignIn_domains(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example", "sub.example")
-	sub := acme.subsidiary("sub.example")
-	acme.both("sub-alice", "alice@acme.example")
-	sub.both("sub-bob", "bob@sub.example")
-	guest := acme.user(directory.SourceInvited, "guest@acme.example", "guest@acme.example")
+func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example", "sub.example")
+	sub := acme.addSubsidiary("sub.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	sub.addProvisionedUser("sub-bob", "bob@sub.example")
+	guest := acme.addUser(directory.SourceInvited, "guest@acme.example", "guest@acme.example")
 	for _, test := range []struct {
 		provider *oidctest.Provider
 		form     url.Values
@@ -41,8 +41,8 @@ func TestSignIn_domains(t *testing.T) {
 		{acme.provider, url.Values{"organization": {"acme"}}},
 		{sub.provider, url.Values{"organization": {"acme"}, "email": {"bob@sub.example"}}},
 	} {
-		if at, _ := w.start(w.browser(), test.form); !strings.HasPrefix(at, test.provider.Issuer()) {
-			t.Errorf("%v leads to %s", test.form, at)
+		if authURL, _ := w.startSignIn(w.browser(), test.form); !strings.HasPrefix(authURL, test.provider.Issuer()) {
+			t.Errorf("%v leads to %s", test.form, authURL)
 		}
 	}
 	page := w.get(w.browser(), "/login/acme?login_hint=bob@sub.example")
@@ -52,7 +52,7 @@ func TestSignIn_domains(t *testing.T) {
 
 	for _, email := range []string{"alice@acme.example", "bob@sub.example"} {
 		b := w.browser()
-		w.get(b, w.callback(b, email, "/"))
+		w.get(b, w.signInUntilCallback(b, email, "/"))
 		if status, session := w.session(b); status != http.StatusOK {
 			t.Errorf("%s: %d %v", email, status, session)
 		}
@@ -68,10 +68,10 @@ func TestSignIn_domains(t *testing.T) {
 		{"nobody@acme.example", nil, oidc.ReasonNewcomerDomain},
 		{"carol@sub.example", map[string]any{"preferred_username": "alice@acme.example"}, oidc.ReasonNewcomerTaken},
 	} {
-		sub.person("sub-of-"+test.email, test.email, test.claims)
+		sub.addIdPUser("sub-of-"+test.email, test.email, test.claims)
 		b := w.browser()
-		at := w.initiate(b, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
-		w.refused(b, w.get(b, w.authorize(b, at, test.email)), test.want)
+		authURL := w.initiate(b, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
+		w.wantRefusal(b, w.get(b, w.authenticateAtIdP(b, authURL, test.email)), test.want)
 	}
 	view := w.ledger.FSM.View()
 	o, _ := view.Organization(acme.id)

@@ -8,8 +8,8 @@ import (
 )
 
 // The sign-in begins at the host of the sign-in page, whichever name of ours somebody came by, with what the address said.
-func TestSignIn_byAnotherName(t *testing.T) {
-	p := newParlour(t)
+func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
+	p := newLocalEnv(t)
 	for path, want := range map[string]string{
 		"/login":                           "/login",
 		"/login?return_to=%2Fx":            "/login?return_to=%2Fx",
@@ -33,16 +33,16 @@ func TestSignIn_byAnotherName(t *testing.T) {
 	// Behind a proxy that puts a name of its own into Host, the browser comes back at once, and is served.
 	b := p.browser()
 	headers := map[string]string{"Host": "backend.internal:8443"}
-	first := p.forge(b, http.MethodGet, "/login", nil, headers)
+	first := p.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers)
 	if first.status != http.StatusSeeOther || first.header.Get("Location") != p.origin()+"/login" {
 		t.Errorf("%d to %q", first.status, first.header.Get("Location"))
 	}
-	p.says(p.forge(b, http.MethodGet, "/login", nil, headers), http.StatusOK, "Work e-mail")
+	p.wantPage(p.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers), http.StatusOK, "Work e-mail")
 }
 
 // Where a form is posted to, a GET of the address is led to the page that has the form.
-func TestSignIn_postedPagesAgain(t *testing.T) {
-	p := newParlour(t)
+func TestSignIn_redirectsGETOfFormTarget(t *testing.T) {
+	p := newLocalEnv(t)
 	for path, want := range map[string]string{
 		"/login/start?return_to=%2Fx":                       "/login?return_to=%2Fx",
 		"/login/local/mail":                                 "/login/local",
@@ -56,52 +56,52 @@ func TestSignIn_postedPagesAgain(t *testing.T) {
 		"/account/keys/remove":                              "/account/keys",
 		"/account/keys/codes":                               "/account/keys",
 	} {
-		p.leads(p.open(p.browser(), path), want)
+		p.wantRedirect(p.getPage(p.browser(), path), want)
 	}
 }
 
 // Somebody who signs in at an identity provider with an account that has no access yet can try another one, and the application's
 // request still waits.
-func TestApps_notProvisioned(t *testing.T) {
-	s := newShop(t, false)
-	s.tenant.person("eve", "eve@acme.example", nil)
+func TestApps_keepsRequestIfUserIsNotProvisioned(t *testing.T) {
+	s := newAppEnv(t, false)
+	s.tenant.addIdPUser("eve", "eve@acme.example", nil)
 	b := s.browser()
-	way := s.waits(b)
-	at, _ := s.start(b, url.Values{"email": {"eve@acme.example"}, "return_to": {way}})
-	page := s.get(b, s.authorize(b, at, "eve@acme.example"))
-	short := formOf(t, page.body, "another").Get("return_to")
-	again := "/login?return_to=" + url.QueryEscape(short)
-	if page.status != http.StatusForbidden || !strings.Contains(page.body, `href="`+again+`"`) ||
+	returnTo := s.startPendingRequest(b)
+	authURL, _ := s.startSignIn(b, url.Values{"email": {"eve@acme.example"}, "return_to": {returnTo}})
+	page := s.get(b, s.authenticateAtIdP(b, authURL, "eve@acme.example"))
+	shortReturnTo := hiddenFieldsOfForm(t, page.body, "another").Get("return_to")
+	retryURL := "/login?return_to=" + url.QueryEscape(shortReturnTo)
+	if page.status != http.StatusForbidden || !strings.Contains(page.body, `href="`+retryURL+`"`) ||
 		!strings.Contains(page.body, "Back to the application") {
 		t.Fatalf("%d\n%s", page.status, page.body)
 	}
-	if form := s.get(b, again); !strings.Contains(form.body, `name="return_to" value="`+short+`"`) {
+	if form := s.get(b, retryURL); !strings.Contains(form.body, `name="return_to" value="`+shortReturnTo+`"`) {
 		t.Errorf("%d\n%s", form.status, form.body)
 	}
-	s.sends(b, short)
+	s.startSignInReturningTo(b, shortReturnTo)
 }
 
 // Who signed in without an identity provider hears of none when signing out.
-func TestLogout_withoutProvider(t *testing.T) {
-	p := newParlour(t)
+func TestLogout_omitsIdPAfterLocalSignIn(t *testing.T) {
+	p := newLocalEnv(t)
 	b := p.browser()
-	key := p.key()
-	p.enrol(rootAddress, key)
-	p.leads(p.show(b, "/login/local", key), "/")
-	bye := p.post(b, "/logout", nil)
-	p.leads(bye, "/logout?alone")
-	page := p.open(b, "/logout?alone")
-	p.says(page, http.StatusOK, "Your session has ended.")
+	key := p.newAuthenticator()
+	p.enroll(rootEmail, key)
+	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
+	resp := p.post(b, "/logout", nil)
+	p.wantRedirect(resp, "/logout?alone")
+	page := p.getPage(b, "/logout?alone")
+	p.wantPage(page, http.StatusOK, "Your session has ended.")
 	if strings.Contains(page.body, "identity provider") {
 		t.Errorf("%s", page.body)
 	}
-	p.says(p.open(p.browser(), "/logout"), http.StatusOK, "identity provider")
+	p.wantPage(p.getPage(p.browser(), "/logout"), http.StatusOK, "identity provider")
 }
 
 // The names of parameters stay as they are written.
-func TestPages_parameterNames(t *testing.T) {
-	s := newShop(t, false)
-	a := s.get(s.browser(), s.asking("redirect_uri", "https://evil.example/"))
+func TestPages_preserveParameterNames(t *testing.T) {
+	s := newAppEnv(t, false)
+	a := s.get(s.browser(), s.authorizePath("redirect_uri", "https://evil.example/"))
 	if !strings.Contains(a.body, "redirect_uri is not one of") {
 		t.Errorf("%d\n%s", a.status, a.body)
 	}

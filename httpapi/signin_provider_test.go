@@ -11,7 +11,7 @@ import (
 
 // TestAttacks_discovery: documents that a hostile or broken provider serves. Nothing of it is remembered.
 func TestAttacks_discovery(t *testing.T) {
-	w := newWorld(t, false)
+	w := newTestEnv(t, false)
 	for i, test := range []struct {
 		name  string
 		fault oidctest.Fault
@@ -26,20 +26,20 @@ func TestAttacks_discovery(t *testing.T) {
 	} {
 		slug := "tenant" + string(rune('a'+i))
 		w.t = t // providers stay to the end: another one at the same port would be the same issuer
-		x := w.tenant(slug, slug+".example")
+		x := w.addTenant(slug, slug+".example")
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
-			x.both("sub-alice", "alice@"+slug+".example")
-			x.script("", test.fault)
-			at, page := w.start(w.browser(), url.Values{"email": {"alice@" + slug + ".example"}})
+			x.addProvisionedUser("sub-alice", "alice@"+slug+".example")
+			x.configureIdP("", test.fault)
+			authURL, page := w.startSignIn(w.browser(), url.Values{"email": {"alice@" + slug + ".example"}})
 			want := http.StatusForbidden // it answers, with what cannot be read
 			if test.fault == oidctest.DiscoveryFails {
 				want = http.StatusServiceUnavailable
 			}
-			if at != "" || page.status != want {
-				t.Errorf("it started: %d %q", page.status, at)
+			if authURL != "" || page.status != want {
+				t.Errorf("it started: %d %q", page.status, authURL)
 			}
-			x.script("")
+			x.configureIdP("")
 			w.ledger.Advance(5 * time.Second) // for which a failure is remembered
 			if done := w.signIn(w.browser(), "alice@"+slug+".example"); done.status != http.StatusSeeOther {
 				t.Errorf("after it was mended: %d", done.status)
@@ -50,12 +50,12 @@ func TestAttacks_discovery(t *testing.T) {
 
 // TestAttack42: tokens that name unknown keys do not make us fetch keys.
 func TestAttack42_unknownKeys(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	w.signIn(w.browser(), "alice@acme.example")
 	acme.provider.ResetRequests()
-	acme.script("", oidctest.KidUnknown)
+	acme.configureIdP("", oidctest.KidUnknown)
 	for range 10 {
 		if done := w.signIn(w.browser(), "alice@acme.example"); done.status == http.StatusSeeOther {
 			t.Fatal("an unknown key signed somebody in")
@@ -68,32 +68,32 @@ func TestAttack42_unknownKeys(t *testing.T) {
 
 // TestAttack43: keys change or cannot be fetched.
 func TestAttack43_keysChangeOrFail(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	signsIn := func(when string) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	wantSignIn := func(when string) {
 		t.Helper()
 		if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 			t.Errorf("%s: %d %v", when, done.status, w.logs.last("sign-in refused"))
 		}
 	}
-	signsIn("at first")
+	wantSignIn("at first")
 	if err := acme.provider.Rotate(); err != nil {
 		t.Fatal(err)
 	}
-	signsIn("right after a rotation")
-	acme.script("", oidctest.KeysFail, oidctest.DiscoveryFails)
+	wantSignIn("right after a rotation")
+	acme.configureIdP("", oidctest.KeysFail, oidctest.DiscoveryFails)
 	w.ledger.Advance(25 * time.Hour)
-	signsIn("while nothing can be fetched")
+	wantSignIn("while nothing can be fetched")
 	w.ledger.Advance(73 * time.Hour)
 	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusServiceUnavailable {
 		t.Errorf("with keys of four days ago: %d", done.status)
 	}
-	acme.script("")
+	acme.configureIdP("")
 	w.ledger.Advance(5 * time.Second) // for which a failure is remembered
-	signsIn("when it is back")
+	wantSignIn("when it is back")
 	acme.provider.ResetRequests()
-	signsIn("again")
+	wantSignIn("again")
 	if acme.provider.Count(oidctest.EndpointKeys)+acme.provider.Count(oidctest.EndpointDiscovery) != 0 {
 		t.Error("documents are fetched for each sign-in")
 	}

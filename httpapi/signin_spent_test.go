@@ -14,8 +14,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// come brings a callback as the provider's redirect does, or as the form of its page.
-func (w *world) come(b *oidctest.Browser, callback, method string) reply {
+// sendCallback brings a callback as the provider's redirect does, or as the form of its page.
+func (w *testEnv) sendCallback(b *oidctest.Browser, callback, method string) reply {
 	w.t.Helper()
 	if method == http.MethodGet {
 		return w.get(b, callback)
@@ -33,8 +33,8 @@ func (w *world) come(b *oidctest.Browser, callback, method string) reply {
 	return a
 }
 
-// drops reports whether an answer deletes a cookie.
-func (v reply) drops(name string) bool {
+// deletesCookie reports whether an answer deletes a cookie.
+func (v reply) deletesCookie(name string) bool {
 	for _, header := range v.header.Values("Set-Cookie") {
 		cookie, err := http.ParseSetCookie(header)
 		if err == nil && cookie.Name == name && cookie.MaxAge < 0 && cookie.Value == "" && cookie.Path == "/" && cookie.Secure && cookie.HttpOnly {
@@ -44,8 +44,8 @@ func (v reply) drops(name string) bool {
 	return false
 }
 
-// TestSignIn_spent: a callback that failed has used the sign-in up, and nobody without its cookie can do that.
-func TestSignIn_spent(t *testing.T) {
+// TestSignIn_failedCallbackConsumesTransaction: a callback that failed has used the sign-in up, and nobody without its cookie can do that.
+func TestSignIn_failedCallbackConsumesTransaction(t *testing.T) {
 	for name, test := range map[string]struct {
 		method string
 		shared bool
@@ -54,41 +54,41 @@ func TestSignIn_spent(t *testing.T) {
 		"query, shared address": {http.MethodGet, true}, "form, shared address": {http.MethodPost, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, false)
-			acme := w.tenant("acme", "acme.example")
+			w := newTestEnv(t, false)
+			acme := w.addTenant("acme", "acme.example")
 			acme.settings.SharedRedirect = test.shared
-			acme.connect(true)
+			acme.putConnection(true)
 			acme.provider.SetClient(oidctest.Client{
 				ID: "client-acme", Secret: "client secret of acme",
 				RedirectURIs: []string{w.server.URL + "/signin-oidc", w.server.URL + "/signin-oidc/" + string(acme.connection)},
 			})
-			acme.both("sub-alice", "alice@acme.example")
-			acme.script("", oidctest.CodeReusable, oidctest.NonceOther)
+			acme.addProvisionedUser("sub-alice", "alice@acme.example")
+			acme.configureIdP("", oidctest.CodeReusable, oidctest.NonceOther)
 			b, outsider := w.browser(), w.browser()
-			callback := w.callback(b, "alice@acme.example", "/")
+			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 			cookie := w.cookies(b, "domicile_tx_")[0]
 
-			page := w.come(outsider, callback, test.method)
-			w.refused(outsider, page, oidc.ReasonTransactionMissing)
-			if page.drops(cookie.Name) {
+			page := w.sendCallback(outsider, callback, test.method)
+			w.wantRefusal(outsider, page, oidc.ReasonTransactionMissing)
+			if page.deletesCookie(cookie.Name) {
 				t.Errorf("an outsider is told to delete %q", page.header.Values("Set-Cookie"))
 			}
 
-			page = w.come(b, callback, test.method)
-			w.refused(b, page, oidc.ReasonTokenNonce)
-			if !page.drops(cookie.Name) || len(w.cookies(b, "domicile_tx_")) != 0 {
+			page = w.sendCallback(b, callback, test.method)
+			w.wantRefusal(b, page, oidc.ReasonTokenNonce)
+			if !page.deletesCookie(cookie.Name) || len(w.cookies(b, "domicile_tx_")) != 0 {
 				t.Errorf("the cookie stays: %q", page.header.Values("Set-Cookie"))
 			}
 			// A browser that keeps it, though the provider would now say what it should.
-			acme.script("", oidctest.CodeReusable)
+			acme.configureIdP("", oidctest.CodeReusable)
 			acme.provider.ResetRequests()
-			b.SetCookies(w.appURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
-			page = w.come(b, callback, test.method)
-			w.refused(b, page, oidc.ReasonReplayed)
-			if !anew(page) {
+			b.SetCookies(w.serverURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
+			page = w.sendCallback(b, callback, test.method)
+			w.wantRefusal(b, page, oidc.ReasonReplayed)
+			if !startsNewAttempt(page) {
 				t.Errorf("nobody is signed in, and the answer does not lead to a sign-in: %d\n%s", page.status, page.body)
 			}
-			if n := acme.provider.Count(oidctest.EndpointToken); n != 0 || !page.drops(cookie.Name) {
+			if n := acme.provider.Count(oidctest.EndpointToken); n != 0 || !page.deletesCookie(cookie.Name) {
 				t.Errorf("%d requests to the token endpoint, %q", n, page.header.Values("Set-Cookie"))
 			}
 			if done := w.signIn(b, "alice@acme.example"); done.status != http.StatusSeeOther {
@@ -98,46 +98,46 @@ func TestSignIn_spent(t *testing.T) {
 	}
 }
 
-// TestSignIn_spentElsewhere: a node does not know what another has sent to the provider. There it is the provider that takes a
+// TestSignIn_idpRejectsCodeUsedOnAnotherNode: a node does not know what another has sent to the provider. There it is the provider that takes a
 // code once.
-func TestSignIn_spentElsewhere(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	acme.script("", oidctest.NonceOther)
+func TestSignIn_idpRejectsCodeUsedOnAnotherNode(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	acme.configureIdP("", oidctest.NonceOther)
 	b := w.browser()
-	callback := w.callback(b, "alice@acme.example", "/")
+	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 	cookie := w.cookies(b, "domicile_tx_")[0]
-	w.refused(b, w.get(b, callback), oidc.ReasonTokenNonce)
-	acme.script("")
-	w.turn.Store(1)
-	b.SetCookies(w.appURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
-	w.refused(b, w.get(b, callback), oidc.ReasonExchange)
+	w.wantRefusal(b, w.get(b, callback), oidc.ReasonTokenNonce)
+	acme.configureIdP("")
+	w.activeNode.Store(1)
+	b.SetCookies(w.serverURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
+	w.wantRefusal(b, w.get(b, callback), oidc.ReasonExchange)
 }
 
-// TestSignIn_spentOrNot: where we could not go on, the same callback may come again only if the code is still unused.
-func TestSignIn_spentOrNot(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
+// TestSignIn_allowsRetryOnlyIfCodeIsUnused: where we could not go on, the same callback may come again only if the code is still unused.
+func TestSignIn_allowsRetryOnlyIfCodeIsUnused(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
-	callback := w.callback(b, "alice@acme.example", "/")
+	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 	cookie := w.cookies(b, "domicile_tx_")[0].Name
-	w.ledger.Cut(true)
-	if page := w.get(b, callback); page.status != http.StatusServiceUnavailable || page.drops(cookie) {
+	w.ledger.SetUnavailable(true)
+	if page := w.get(b, callback); page.status != http.StatusServiceUnavailable || page.deletesCookie(cookie) {
 		t.Errorf("cut off: %d %q", page.status, page.header.Values("Set-Cookie"))
 	}
-	w.ledger.Cut(false)
-	w.ledger.Before(func(c command.Command) error {
+	w.ledger.SetUnavailable(false)
+	w.ledger.BeforeApply(func(c command.Command) error {
 		if _, opens := c.Payload.(*command.OpenSession); opens {
 			return directory.Unavailable(time.Second, errors.New("an election"), "no leader")
 		}
 		return nil
 	})
-	if page := w.get(b, callback); page.status != http.StatusServiceUnavailable || !page.drops(cookie) {
+	if page := w.get(b, callback); page.status != http.StatusServiceUnavailable || !page.deletesCookie(cookie) {
 		t.Errorf("without a session: %d %q", page.status, page.header.Values("Set-Cookie"))
 	}
-	w.ledger.Before(nil)
+	w.ledger.BeforeApply(nil)
 	if done := w.signIn(b, "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("the next sign-in: %d", done.status)
 	}

@@ -14,14 +14,14 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-func TestSignIn(t *testing.T) {
+func TestSignIn_opensSession(t *testing.T) {
 	for name, dev := range map[string]bool{"https": false, "dev": true} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, dev)
-			acme := w.tenant("acme", "acme.example")
-			id := acme.both("sub-alice", "alice@acme.example")
+			w := newTestEnv(t, dev)
+			acme := w.addTenant("acme", "acme.example")
+			id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			b := w.browser()
-			done := w.get(b, w.callback(b, "alice@acme.example", "/projects?tab=1"))
+			done := w.get(b, w.signInUntilCallback(b, "alice@acme.example", "/projects?tab=1"))
 			if done.status != http.StatusSeeOther || done.header.Get("Location") != "/projects?tab=1" {
 				t.Fatalf("callback: %d to %q\n%s", done.status, done.header.Get("Location"), done.body)
 			}
@@ -29,7 +29,7 @@ func TestSignIn(t *testing.T) {
 			user, _ := session["user"].(map[string]any)
 			organization, _ := session["organization"].(map[string]any)
 			if status != http.StatusOK || user["id"] != string(id) || user["userName"] != "alice@acme.example" ||
-				user["email"] != "alice@acme.example" || organization["slug"] != "acme" || session["region"] != home.Region {
+				user["email"] != "alice@acme.example" || organization["slug"] != "acme" || session["region"] != testIdentity.Region {
 				t.Errorf("session: %d %v", status, session)
 			}
 			expires, err := time.Parse(time.RFC3339, session["expires_at"].(string))
@@ -47,26 +47,26 @@ func TestSignIn(t *testing.T) {
 }
 
 func TestSignIn_startAndFinishOnDifferentNodes(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
-	callback := w.callback(b, "alice@acme.example", "/")
-	w.turn.Store(1)
+	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
+	w.activeNode.Store(1)
 	if done := w.get(b, callback); done.status != http.StatusSeeOther {
 		t.Fatalf("callback on the other node: %d\n%s", done.status, done.body)
 	}
-	w.turn.Store(0)
+	w.activeNode.Store(0)
 	if status, _ := w.session(b); status != http.StatusOK {
 		t.Errorf("session on the first node: %d", status)
 	}
 }
 
-func TestSignIn_cookies(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
+func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
-	at, page := w.start(b, url.Values{"email": {"alice@acme.example"}})
-	done := w.get(b, w.authorize(b, at, "alice@acme.example"))
+	authURL, page := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+	done := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example"))
 	seen, ages := 0, make(map[string][]int)
 	for _, header := range append(page.header.Values("Set-Cookie"), done.header.Values("Set-Cookie")...) {
 		c, err := http.ParseSetCookie(header)
@@ -101,32 +101,32 @@ func TestSignIn_cookies(t *testing.T) {
 		t.Errorf("inline script or style:\n%s", page.body)
 	}
 	remembered := w.cookies(b, "domicile_region")
-	if len(remembered) != 1 || remembered[0].Value != home.Region {
+	if len(remembered) != 1 || remembered[0].Value != testIdentity.Region {
 		t.Errorf("region cookie %v", remembered)
 	}
 }
 
-// TestSignIn_again: a callback that comes a second time opens no session and closes none: the person goes on where somebody is
+// TestSignIn_handlesRepeatedCallback: a callback that comes a second time opens no session and closes none: the person goes on where somebody is
 // signed in, and by a new attempt where nobody is, because the first answer was lost.
-func TestSignIn_again(t *testing.T) {
+func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 	for name, dev := range map[string]bool{"https": false, "dev": true} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, dev)
-			acme := w.tenant("acme", "acme.example")
-			acme.both("sub-alice", "alice@acme.example")
+			w := newTestEnv(t, dev)
+			acme := w.addTenant("acme", "acme.example")
+			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			b, late := w.browser(), w.browser()
-			callback := w.callback(b, "alice@acme.example", "/")
-			late.SetCookies(w.appURL(), w.cookies(b, "domicile_tx_")) // reloads before the answer has come
+			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
+			late.SetCookies(w.serverURL(), w.cookies(b, "domicile_tx_")) // reloads before the answer has come
 			if done := w.get(b, callback); done.status != http.StatusSeeOther {
 				t.Fatalf("callback: %d", done.status)
 			}
 			session := w.cookies(b, "domicile_session")[0].Value
-			w.turn.Store(1)
+			w.activeNode.Store(1)
 			if page := w.get(b, callback); page.status != http.StatusSeeOther || page.header.Get("Location") != "/" {
 				t.Errorf("where somebody is signed in: %d to %q\n%s", page.status, page.header.Get("Location"), page.body)
 			}
 			page := w.get(late, callback)
-			if left := w.cookies(late, "domicile_tx_"); !anew(page) || len(left) != 1 {
+			if left := w.cookies(late, "domicile_tx_"); !startsNewAttempt(page) || len(left) != 1 {
 				t.Errorf("where nobody is: %d to %q, with %v", page.status, page.header.Get("Location"), left)
 			}
 			if status, _ := w.session(b); status != http.StatusOK || w.cookies(b, "domicile_session")[0].Value != session {
@@ -138,7 +138,7 @@ func TestSignIn_again(t *testing.T) {
 			if n := acme.provider.Count(oidctest.EndpointToken); n != 1 {
 				t.Errorf("%d codes were sent to the provider", n)
 			}
-			if page := w.get(w.browser(), callback); !anew(page) {
+			if page := w.get(w.browser(), callback); !startsNewAttempt(page) {
 				t.Errorf("another browser is told\n%s", page.body)
 			}
 		})
@@ -146,18 +146,18 @@ func TestSignIn_again(t *testing.T) {
 }
 
 func TestSignIn_parallelTabs(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
-	first := w.callback(b, "alice@acme.example", "/first")
-	second := w.callback(b, "alice@acme.example", "/second")
+	first := w.signInUntilCallback(b, "alice@acme.example", "/first")
+	second := w.signInUntilCallback(b, "alice@acme.example", "/second")
 	for target, callback := range map[string]string{"/first": first, "/second": second} {
 		if done := w.get(b, callback); done.header.Get("Location") != target {
 			t.Errorf("%d to %q, want %q", done.status, done.header.Get("Location"), target)
 		}
 	}
 	for range 9 {
-		w.start(b, url.Values{"email": {"alice@acme.example"}})
+		w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 		w.ledger.Advance(time.Second)
 	}
 	if n := len(w.cookies(b, "domicile_tx_")); n != 5 {
@@ -166,52 +166,52 @@ func TestSignIn_parallelTabs(t *testing.T) {
 }
 
 func TestSignIn_organizationLink(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
 	page := w.get(b, "/login/acme")
 	if page.status != http.StatusOK || !strings.Contains(page.body, "Org acme") ||
 		!strings.Contains(page.body, `href="https://eu.example.com/login/acme"`) {
 		t.Errorf("%d\n%s", page.status, page.body)
 	}
-	at, _ := w.start(b, url.Values{"organization": {"Acme"}})
-	if at == "" {
+	authURL, _ := w.startSignIn(b, url.Values{"organization": {"Acme"}})
+	if authURL == "" {
 		t.Fatal("the organization's link does not start a sign-in")
 	}
-	if done := w.get(b, w.authorize(b, at, "alice@acme.example")); done.status != http.StatusSeeOther {
+	if done := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example")); done.status != http.StatusSeeOther {
 		t.Errorf("callback: %d", done.status)
 	}
 	if page := w.get(b, "/login/nobody"); page.status != http.StatusNotFound || strings.Contains(page.body, "nobody") {
 		t.Errorf("unknown organization: %d\n%s", page.status, page.body)
 	}
-	acme.connect(false)
+	acme.putConnection(false)
 	if page := w.get(b, "/login/acme"); page.status != http.StatusNotFound {
 		t.Errorf("organization without a connection: %d", page.status)
 	}
 }
 
-// TestSignIn_plan: an organization whose plan lacks sign-in starts none, and finishes none that was under way.
-func TestSignIn_plan(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
+// TestSignIn_requiresPlanWithSignIn: an organization whose plan lacks sign-in starts none, and finishes none that was under way.
+func TestSignIn_requiresPlanWithSignIn(t *testing.T) {
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
-	callback := w.callback(b, "alice@acme.example", "/")
+	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 	plans := command.SettingsFields{Plans: []directory.Plan{{Name: "free"}}, DefaultPlan: "free"}
-	w.ledger.Must("", &command.PutSettings{SettingsFields: plans})
-	w.refused(b, w.get(b, callback), oidc.ReasonPlan)
-	if at, page := w.start(w.browser(), url.Values{"email": {"alice@acme.example"}}); at != "" ||
+	w.ledger.MustApply("", &command.PutSettings{SettingsFields: plans})
+	w.wantRefusal(b, w.get(b, callback), oidc.ReasonPlan)
+	if authURL, page := w.startSignIn(w.browser(), url.Values{"email": {"alice@acme.example"}}); authURL != "" ||
 		page.status != http.StatusForbidden || !strings.Contains(page.body, "plan") {
-		t.Errorf("start: %d %q\n%s", page.status, at, page.body)
+		t.Errorf("start: %d %q\n%s", page.status, authURL, page.body)
 	}
 	if page := w.get(w.browser(), "/login/acme"); page.status != http.StatusNotFound {
 		t.Errorf("the organization's link: %d", page.status)
 	}
 }
 
-// TestSignIn_regions: to another region goes the address that was typed, and nothing that was asked for here.
-func TestSignIn_regions(t *testing.T) {
-	w := newWorld(t, false)
+// TestSignIn_offersOtherRegions: to another region goes the address that was typed, and nothing that was asked for here.
+func TestSignIn_offersOtherRegions(t *testing.T) {
+	w := newTestEnv(t, false)
 	page := w.get(w.browser(), "/login?return_to=/secret&email=alice@acme.example")
 	if !strings.Contains(page.body, `name="region" value="eu"`) || strings.Contains(page.body, "alice") {
 		t.Errorf("page:\n%s", page.body)
@@ -221,29 +221,29 @@ func TestSignIn_regions(t *testing.T) {
 	}
 }
 
-// TestSignIn_knownAndUnknownPeople: home realm discovery must not tell who exists.
-func TestSignIn_knownAndUnknownPeople(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
-	known, first := w.start(w.browser(), url.Values{"email": {"alice@acme.example"}})
-	unknown, second := w.start(w.browser(), url.Values{"email": {"nobody@acme.example"}})
+// TestSignIn_doesNotRevealWhichUsersExist: home realm discovery must not tell who exists.
+func TestSignIn_doesNotRevealWhichUsersExist(t *testing.T) {
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	known, first := w.startSignIn(w.browser(), url.Values{"email": {"alice@acme.example"}})
+	unknown, second := w.startSignIn(w.browser(), url.Values{"email": {"nobody@acme.example"}})
 	if known == "" || unknown == "" || first.status != second.status {
 		t.Errorf("%d %q and %d %q", first.status, known, second.status, unknown)
 	}
 	if hint, err := url.Parse(known); err != nil || hint.Query().Get("login_hint") != "alice@acme.example" {
 		t.Errorf("no login_hint in %q", known)
 	}
-	if at, page := w.start(w.browser(), url.Values{"email": {"alice@elsewhere.example"}}); at != "" || page.status != http.StatusNotFound ||
+	if authURL, page := w.startSignIn(w.browser(), url.Values{"email": {"alice@elsewhere.example"}}); authURL != "" || page.status != http.StatusNotFound ||
 		!strings.Contains(page.body, `value="alice@elsewhere.example"`) {
-		t.Errorf("unknown domain: %d %q\n%s", page.status, at, page.body)
+		t.Errorf("unknown domain: %d %q\n%s", page.status, authURL, page.body)
 	}
 }
 
-func TestSignIn_tokenFromUserinfo(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	acme.script("", oidctest.ThinToken)
+func TestSignIn_fetchesMissingClaimsFromUserinfo(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	acme.configureIdP("", oidctest.ThinToken)
 	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Fatalf("callback: %d\n%s", done.status, done.body)
 	}
@@ -253,14 +253,14 @@ func TestSignIn_tokenFromUserinfo(t *testing.T) {
 }
 
 func TestDeactivation_endsSessionsAtOnce(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	id := acme.both("sub-alice", "alice@acme.example")
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
 	w.signIn(b, "alice@acme.example")
-	acme.propose(&command.ReplaceUser{ID: id, UserFields: fields("alice@acme.example", false, "alice@acme.example")})
+	acme.propose(&command.ReplaceUser{ID: id, UserFields: newUserFields("alice@acme.example", false, "alice@acme.example")})
 	for node := range w.nodes {
-		w.turn.Store(int64(node))
+		w.activeNode.Store(int64(node))
 		if status, _ := w.session(b); status != http.StatusUnauthorized {
 			t.Errorf("node %d answers %d", node, status)
 		}
@@ -271,8 +271,8 @@ func TestDeactivation_endsSessionsAtOnce(t *testing.T) {
 }
 
 func TestSession_expires(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
 	w.signIn(b, "alice@acme.example")
 	w.ledger.Advance(12*time.Hour + time.Second)
@@ -281,14 +281,14 @@ func TestSession_expires(t *testing.T) {
 	}
 }
 
-// TestSession_cutOff: a node that cannot know answers 503, never 401, and keeps the cookie.
-func TestSession_cutOff(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
+// TestSession_returns503WhenNodeIsCutOff: a node that cannot know answers 503, never 401, and keeps the cookie.
+func TestSession_returns503WhenNodeIsCutOff(t *testing.T) {
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
 	w.signIn(b, "alice@acme.example")
-	late := w.callback(b, "alice@acme.example", "/")
-	w.ledger.Cut(true)
+	late := w.signInUntilCallback(b, "alice@acme.example", "/")
+	w.ledger.SetUnavailable(true)
 	api := w.get(b, "/api/v1/session")
 	if api.status != http.StatusServiceUnavailable || api.header.Get("Retry-After") == "" ||
 		api.header.Get("Content-Type") != "application/problem+json" {
@@ -306,7 +306,7 @@ func TestSession_cutOff(t *testing.T) {
 			t.Errorf("%d %v", a.status, a.header)
 		}
 	}
-	w.ledger.Cut(false)
+	w.ledger.SetUnavailable(false)
 	if status, _ := w.session(b); status != http.StatusOK {
 		t.Errorf("after the cut: %d", status)
 	}
@@ -315,13 +315,13 @@ func TestSession_cutOff(t *testing.T) {
 	}
 }
 
-func TestLogout(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
+func TestLogout_endsSession(t *testing.T) {
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
 	w.signIn(b, "alice@acme.example")
 	stolen := w.browser()
-	stolen.SetCookies(w.appURL(), w.cookies(b, "domicile_session"))
+	stolen.SetCookies(w.serverURL(), w.cookies(b, "domicile_session"))
 	if page := w.get(b, "/logout"); page.status != http.StatusOK || !strings.Contains(page.body, `action="/logout"`) {
 		t.Errorf("question: %d\n%s", page.status, page.body)
 	}
@@ -342,9 +342,9 @@ func TestLogout(t *testing.T) {
 	}
 }
 
-func TestForms_crossSite(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
+func TestForms_rejectCrossSitePosts(t *testing.T) {
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
 	w.signIn(b, "alice@acme.example")
 	for _, path := range []string{"/logout", "/login/start"} {
@@ -365,17 +365,17 @@ func TestForms_crossSite(t *testing.T) {
 	}
 }
 
-func TestSignIn_logsNameNobody(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
-	acme.person("sub-mallory", "mallory@acme.example", nil)
+func TestSignIn_logsNoPersonalData(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	acme.addIdPUser("sub-mallory", "mallory@acme.example", nil)
 	b := w.browser()
-	callback := w.callback(b, "alice@acme.example", "/")
+	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 	w.get(b, callback)
 	w.get(b, callback)
 	w.signIn(w.browser(), "mallory@acme.example")
-	acme.script("", oidctest.TokenError)
+	acme.configureIdP("", oidctest.TokenError)
 	w.signIn(w.browser(), "alice@acme.example")
 	u, err := url.Parse(callback)
 	if err != nil {
@@ -394,26 +394,26 @@ func TestSignIn_logsNameNobody(t *testing.T) {
 	}
 }
 
-// TestSignIn_latecomer: a person who signs in the moment after being provisioned.
-func TestSignIn_latecomer(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.person("sub-bob", "bob@acme.example", nil)
+// TestSignIn_acceptsUserProvisionedDuringSignIn: a person who signs in the moment after being provisioned.
+func TestSignIn_acceptsUserProvisionedDuringSignIn(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addIdPUser("sub-bob", "bob@acme.example", nil)
 	b := w.browser()
-	callback := w.callback(b, "bob@acme.example", "/")
-	acme.user(directory.SourceSCIM, "bob@acme.example", "bob@acme.example")
+	callback := w.signInUntilCallback(b, "bob@acme.example", "/")
+	acme.addUser(directory.SourceSCIM, "bob@acme.example", "bob@acme.example")
 	if done := w.get(b, callback); done.status != http.StatusSeeOther {
 		t.Errorf("callback: %d", done.status)
 	}
 }
 
-func TestSignIn_manyAtOnce(t *testing.T) {
-	w := newWorld(t, false)
-	w.tenant("acme", "acme.example").both("sub-alice", "alice@acme.example")
+func TestSignIn_concurrentCallbacksSucceed(t *testing.T) {
+	w := newTestEnv(t, false)
+	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	var group sync.WaitGroup
 	for range 8 {
 		b := w.browser()
-		callback := w.callback(b, "alice@acme.example", "/")
+		callback := w.signInUntilCallback(b, "alice@acme.example", "/")
 		group.Go(func() {
 			if done := w.get(b, callback); done.status != http.StatusSeeOther {
 				t.Errorf("callback: %d", done.status)
@@ -424,8 +424,8 @@ func TestSignIn_manyAtOnce(t *testing.T) {
 }
 
 // An application may say who it expects; only what is an address is shown, and it decides nothing.
-func TestLogin_hint(t *testing.T) {
-	w := newWorld(t, false)
+func TestLoginHint_prefillsOnlyEmailAddresses(t *testing.T) {
+	w := newTestEnv(t, false)
 	for hint, want := range map[string]bool{"ada@acme.example": true, "<b>ada</b>": false, "ada": false} {
 		page := w.get(w.browser(), w.server.URL+"/login?login_hint="+url.QueryEscape(hint))
 		if got := strings.Contains(page.body, `value="ada@acme.example"`); got != want || strings.Contains(page.body, "<b>") {

@@ -13,58 +13,58 @@ import (
 	"domicile/oidc"
 )
 
-// beginTrial sends the browser to the identity provider of a connection, or of a request for one, for a sign-in that is only a
+// startTestSignIn sends the browser to the identity provider of a connection, or of a request for one, for a sign-in that is only a
 // test: it runs on a throw-away ledger where that is in force.
-func (a *server) beginTrial(c *gin.Context, v *pages.Visit, trial *pages.Trial) error {
-	v.ID = trial.Of
-	request := oidc.StartRequest{Connection: directory.ConnectionID(trial.Connection), ReturnTo: v.URL("/sign-in")}
-	redirect, err := a.SignIn.Over(trial.Ledger, v.Organization.Slug+"."+v.ID).Start(c.Request.Context(), request)
+func (a *server) startTestSignIn(c *gin.Context, v *pages.Request, test *pages.TestSignInSetup) error {
+	v.ID = test.TargetID
+	request := oidc.StartRequest{Connection: directory.ConnectionID(test.Connection), ReturnTo: v.URL("/sign-in")}
+	redirect, err := a.SignIn.ForTestSignIn(test.Ledger, v.Organization.Slug+"."+v.ID).Start(c.Request.Context(), request)
 	if err != nil {
-		return a.showTrial(c, v, pages.Tried{}, err)
+		return a.renderTestSignInResult(c, v, pages.TestSignInResult{}, err)
 	}
-	a.setTransaction(c, redirect)
+	a.setTransactionCookie(c, redirect)
 	c.Redirect(http.StatusSeeOther, redirect.URL)
 	return nil
 }
 
-// finishTrial shows what a callback would have led to. Whoever began the test must still be signed in, and have the right to it.
-func (a *server) finishTrial(c *gin.Context, name string, callback oidc.Callback) error {
-	if _, _, err := a.ownPlace(c); err != nil {
+// finishTestSignIn shows what a callback would have led to. Whoever began the test must still be signed in, and have the right to it.
+func (a *server) finishTestSignIn(c *gin.Context, name string, callback oidc.Callback) error {
+	if _, _, err := a.callerOrganization(c); err != nil {
 		return redirect(c, pathLogin)
 	}
 	slug, request, _ := strings.Cut(name, ".")
 	c.AddParam("organization", slug)
 	c.AddParam("id", request)
-	v, answered, err := a.visit(c, &pages.SignInTrial)
-	if answered || err != nil {
+	v, handled, err := a.authorizePage(c, &pages.TestSignInPage)
+	if handled || err != nil {
 		return err
 	}
-	ledger, err := a.Console.TryConnectionRequest(c, v.At(request))
+	ledger, err := a.Console.TryConnectionRequest(c, v.NewCall(request))
 	if err != nil {
 		return err
 	}
 	before := *ledger
-	trial := a.SignIn.Over(ledger, name)
-	a.dropCookie(c, trial.TransactionCookie(callback.Values))
-	done, err := trial.Finish(c.Request.Context(), callback)
-	shown := pages.Tried{}
-	for _, claim := range trial.Claims() {
-		shown.Claims = append(shown.Claims, pages.Value{Name: claim.Name, Text: claim.Value})
+	service := a.SignIn.ForTestSignIn(ledger, name)
+	a.deleteCookie(c, service.TransactionCookie(callback.Values))
+	done, err := service.Finish(c.Request.Context(), callback)
+	result := pages.TestSignInResult{}
+	for _, claim := range service.Claims() {
+		result.Claims = append(result.Claims, pages.Value{Name: claim.Name, Text: claim.Value})
 	}
 	if err == nil {
-		shown.Person, shown.New = done.User.UserName, !before.Knows(done.Organization, done.User.ID)
+		result.Person, result.New = done.User.UserName, !before.HasUser(done.Organization, done.User.ID)
 	}
-	return a.showTrial(c, v, shown, err)
+	return a.renderTestSignInResult(c, v, result, err)
 }
 
-func (a *server) showTrial(c *gin.Context, v *pages.Visit, shown pages.Tried, err error) error {
+func (a *server) renderTestSignInResult(c *gin.Context, v *pages.Request, result pages.TestSignInResult, err error) error {
 	if refusal, ok := errors.AsType[*oidc.Refusal](err); ok {
-		shown.Reason = string(refusal.Reason)
+		result.Reason = string(refusal.Reason)
 	} else if err != nil {
 		return err
 	}
-	shown.Of, shown.Request = v.ID, pages.TriedAt(v)
-	page := a.pageOf(c, pages.OfOrganization, &pages.SignInTrial, v, ui.Console{File: pages.SignInTrial.File, Data: shown})
+	result.Of, result.Request = v.ID, pages.TestSignInOrigin(v)
+	page := a.withLayout(c, pages.OrganizationPages, &pages.TestSignInPage, v, ui.Console{File: pages.TestSignInPage.File, Data: result})
 	page.Call = "" // programs do not sign in
-	return a.show(c, http.StatusOK, page)
+	return a.render(c, http.StatusOK, page)
 }

@@ -13,14 +13,14 @@ import (
 
 // Whoever came in by a link tests a sign-in as owners do: the identity provider sends the browser back to the organization that the
 // test is about, and nobody is signed in.
-func TestTrial_byLink(t *testing.T) {
-	w := newWorld(t, false)
-	acme := w.tenant("acme", "acme.example")
-	acme.both("sub-alice", "alice@acme.example")
+func TestTestSignIn_worksForLinkHolders(t *testing.T) {
+	w := newTestEnv(t, false)
+	acme := w.addTenant("acme", "acme.example")
+	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.propose(&command.PutConnectionRequest{ID: "request-1", Connection: acme.connection, ConnectionRequestChoices: directory.ConnectionRequestChoices{
 		Issuer: acme.provider.Issuer(), ClientID: "client-acme", ConnectionSettings: acme.settings, Domains: []string{"acme.example"},
 	}})
-	service, operator := w.nodes[0].services().Console, api.At{Caller: api.Caller{Actor: "operator", Authority: api.Operator}}
+	service, operator := w.nodes[0].services().Console, api.Call{Caller: api.Caller{Actor: "operator", Authority: api.Operator}}
 	region, err := api.Run(t.Context(), service, api.Do.CreateConsoleLink, operator, api.None{})
 	if err != nil {
 		t.Fatal(err)
@@ -36,12 +36,12 @@ func TestTrial_byLink(t *testing.T) {
 		if a := w.do(b, http.MethodPost, address.Path, nil); a.status != http.StatusSeeOther {
 			t.Fatalf("%s comes in: %d\n%s", who, a.status, a.body)
 		}
-		begun := w.do(b, http.MethodPost, "/console/acme/requests/request-1", url.Values{"do": {"test"}})
-		at := begun.header.Get("Location")
-		if at == "" {
-			t.Fatalf("%s: %d\n%s", who, begun.status, begun.body)
+		started := w.do(b, http.MethodPost, "/console/acme/requests/request-1", url.Values{"do": {"test"}})
+		authURL := started.header.Get("Location")
+		if authURL == "" {
+			t.Fatalf("%s: %d\n%s", who, started.status, started.body)
 		}
-		if a := w.get(b, w.authorize(b, at, "alice@acme.example")); a.status != http.StatusOK || !strings.Contains(a.body, "sub-alice") {
+		if a := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example")); a.status != http.StatusOK || !strings.Contains(a.body, "sub-alice") {
 			t.Errorf("%s sees %d\n%s", who, a.status, a.body)
 		}
 		if status, _ := w.session(b); status != http.StatusUnauthorized {

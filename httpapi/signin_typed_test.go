@@ -8,9 +8,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// TestTyped_address: people's ways of writing an address lead to it, and what is none stays as it is, to be mended.
-func TestTyped_address(t *testing.T) {
-	for typed, want := range map[string]string{
+// TestSignInInput_normalizesEmailAndSlug: people's ways of writing an address lead to it, and what is none stays as it is, to be mended.
+func TestSignInInput_normalizesEmailAndSlug(t *testing.T) {
+	for input, want := range map[string]string{
 		"alice@acme.example":                           "alice@acme.example",
 		"  alice@acme.example\u00a0":                   "alice@acme.example",
 		"\ufeffalice@acme.example\u200b":               "alice@acme.example",
@@ -36,15 +36,15 @@ func TestTyped_address(t *testing.T) {
 		"<>":                                           "<>",
 		"alice@":                                       "alice@",
 	} {
-		if got := typedAddress(typed); got != want {
-			t.Errorf("%q became %q, want %q", typed, got, want)
+		if got := normalizeEmail(input); got != want {
+			t.Errorf("%q became %q, want %q", input, got, want)
 		}
 	}
-	for typed, want := range map[string]string{
+	for input, want := range map[string]string{
 		"Acme ": "acme", "https://eu.example/login/acme/": "acme", "eu.example/login/acme?x=1": "acme", "": "", "/": "",
 	} {
-		if got := typedSlug(typed); got != want {
-			t.Errorf("%q became %q, want %q", typed, got, want)
+		if got := extractSlug(input); got != want {
+			t.Errorf("%q became %q, want %q", input, got, want)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func FuzzReadShort(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, short string) {
-		id, demand := readShort(short)
+		id, demand := parseShortReturnURL(short)
 		if demand.MaxAge < 0 || demand.Login && demand.Select || id != "" && !strings.HasPrefix(short, pathBack) {
 			t.Errorf("%q: %q %+v", short, id, demand)
 		}
@@ -66,13 +66,13 @@ func FuzzTypedAddress(f *testing.F) {
 	for _, seed := range []string{"a@b.example", "N <a@b.example>", "mailto:a@b?c", "a＠b", "@", "<"} {
 		f.Add(seed)
 	}
-	f.Fuzz(func(t *testing.T, typed string) {
-		got := typedAddress(typed)
-		if utf8.ValidString(typed) && !utf8.ValidString(got) {
-			t.Errorf("%q became %q", typed, got)
+	f.Fuzz(func(t *testing.T, input string) {
+		got := normalizeEmail(input)
+		if utf8.ValidString(input) && !utf8.ValidString(got) {
+			t.Errorf("%q became %q", input, got)
 		}
-		if directory.EmailDomain(got) != "" && typedAddress(got) != got {
-			t.Errorf("%q became %q, and that %q", typed, got, typedAddress(got))
+		if directory.EmailDomain(got) != "" && normalizeEmail(got) != got {
+			t.Errorf("%q became %q, and that %q", input, got, normalizeEmail(got))
 		}
 	})
 }

@@ -19,11 +19,11 @@ import (
 )
 
 // origin is that of the sign-in page.
-func (w *world) origin() string { return strings.TrimSuffix(w.parts.Region.LoginURL, "/login") }
+func (w *testEnv) origin() string { return strings.TrimSuffix(w.parts.Region.LoginURL, "/login") }
 
 // tenant is an organization with its identity provider.
 type tenant struct {
-	world      *world
+	env        *testEnv
 	id         directory.OrganizationID
 	slug       string
 	connection directory.ConnectionID
@@ -34,19 +34,19 @@ type tenant struct {
 
 const password = "correct horse"
 
-func (w *world) tenant(slug string, domains ...string) *tenant {
+func (w *testEnv) addTenant(slug string, domains ...string) *tenant {
 	w.t.Helper()
-	x := &tenant{world: w, id: directory.OrganizationID(seal.NewID()), slug: slug, connection: directory.ConnectionID(seal.NewID())}
+	x := &tenant{env: w, id: directory.OrganizationID(seal.NewID()), slug: slug, connection: directory.ConnectionID(seal.NewID())}
 	x.settings.AuthMethod = directory.AuthBasic
-	x.provide()
-	x.found("Org "+slug, domains...)
-	x.connect(true)
+	x.startProvider()
+	x.createOrg("Org "+slug, domains...)
+	x.putConnection(true)
 	return x
 }
 
-// provide starts the identity provider, which knows the region as a client.
-func (x *tenant) provide() {
-	w := x.world
+// startProvider starts the identity provider, which knows the region as a client.
+func (x *tenant) startProvider() {
+	w := x.env
 	w.t.Helper()
 	var err error
 	x.provider, err = oidctest.New(oidctest.Config{
@@ -63,26 +63,26 @@ func (x *tenant) provide() {
 }
 
 func (x *tenant) propose(p command.Payload) {
-	x.world.t.Helper()
-	x.world.ledger.Must(x.id, p)
+	x.env.t.Helper()
+	x.env.ledger.MustApply(x.id, p)
 }
 
 func (x *tenant) record() *directory.Organization {
-	o, _ := x.world.ledger.FSM.View().Organization(x.id)
+	o, _ := x.env.ledger.FSM.View().Organization(x.id)
 	return o.Record()
 }
 
-// found makes the organization; its first domain has the root user.
-func (x *tenant) found(name string, domains ...string) {
-	x.world.t.Helper()
+// createOrg makes the organization; its first domain has the root user.
+func (x *tenant) createOrg(name string, domains ...string) {
+	x.env.t.Helper()
 	x.propose(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: x.slug, Name: name, Domains: domains, RootEmail: "root@" + domains[0], Profile: directory.ProfileInterop,
 	}})
 }
 
-// change edits the organization; what it leaves alone stays.
-func (x *tenant) change(edit func(*command.OrganizationFields)) {
-	x.world.t.Helper()
+// updateOrg edits the organization; what it leaves alone stays.
+func (x *tenant) updateOrg(edit func(*command.OrganizationFields)) {
+	x.env.t.Helper()
 	o := x.record()
 	fields := command.OrganizationFields{
 		Slug: o.Slug, Name: o.Name, Domains: o.Domains, RootEmail: o.RootEmail, Profile: o.Profile, SCIM: o.SCIM, BreakGlass: o.BreakGlass,
@@ -92,18 +92,18 @@ func (x *tenant) change(edit func(*command.OrganizationFields)) {
 	x.propose(&command.UpdateOrganization{ExpectVersion: o.Version, OrganizationFields: fields})
 }
 
-// emergency lists the addresses that may sign in when the identity provider fails.
-func (x *tenant) emergency(addresses ...string) {
-	x.world.t.Helper()
-	x.change(func(f *command.OrganizationFields) { f.BreakGlass = addresses })
+// setBreakGlass lists the addresses that may sign in when the identity provider fails.
+func (x *tenant) setBreakGlass(addresses ...string) {
+	x.env.t.Helper()
+	x.updateOrg(func(f *command.OrganizationFields) { f.BreakGlass = addresses })
 }
 
-// connect writes the connection anew, which gives it a new version.
-func (x *tenant) connect(enabled bool) {
-	x.world.t.Helper()
-	secret, err := x.world.parts.Keyring.Seal(oidc.SecretPlace(home, x.id, x.connection), seal.NewSecret("client secret of "+x.slug))
+// putConnection writes the connection anew, which gives it a new version.
+func (x *tenant) putConnection(enabled bool) {
+	x.env.t.Helper()
+	secret, err := x.env.parts.Keyring.Seal(oidc.SecretPlace(testIdentity, x.id, x.connection), seal.NewSecret("client secret of "+x.slug))
 	if err != nil {
-		x.world.t.Fatal(err)
+		x.env.t.Fatal(err)
 	}
 	x.propose(&command.PutConnection{
 		ID: x.connection, Issuer: x.provider.Issuer(), ClientID: "client-" + x.slug, ClientSecret: secret, Enabled: enabled,
@@ -111,83 +111,83 @@ func (x *tenant) connect(enabled bool) {
 	})
 }
 
-// user is somebody in the ledger.
-func (x *tenant) user(source directory.Source, name string, emails ...string) directory.ResourceID {
-	x.world.t.Helper()
+// addUser is somebody in the ledger.
+func (x *tenant) addUser(source directory.Source, name string, emails ...string) directory.ResourceID {
+	x.env.t.Helper()
 	id := directory.ResourceID(seal.NewID())
-	x.propose(&command.CreateUser{ID: id, Source: source, UserFields: fields(name, true, emails...)})
+	x.propose(&command.CreateUser{ID: id, Source: source, UserFields: newUserFields(name, true, emails...)})
 	return id
 }
 
-func fields(name string, active bool, emails ...string) command.UserFields {
+func newUserFields(name string, active bool, emails ...string) command.UserFields {
 	return command.UserFields{
 		Active: active, UserName: name, UserNameKey: directory.Fold(name), DisplayName: "Person <" + name + ">",
 		Emails: emails, Attributes: "{}",
 	}
 }
 
-// person is somebody at the provider.
-func (x *tenant) person(subject, email string, claims map[string]any) {
+// addIdPUser is somebody at the provider.
+func (x *tenant) addIdPUser(subject, email string, claims map[string]any) {
 	x.provider.AddUser(oidctest.User{
 		Subject: subject, Email: email, EmailVerified: true, Name: "Name of " + subject, Password: password, Claims: claims,
 	})
 }
 
-// both is somebody on both sides, under the same address.
-func (x *tenant) both(subject, email string) directory.ResourceID {
-	x.world.t.Helper()
-	x.person(subject, email, nil)
-	return x.user(directory.SourceSCIM, email, email)
+// addProvisionedUser is somebody on both sides, under the same address.
+func (x *tenant) addProvisionedUser(subject, email string) directory.ResourceID {
+	x.env.t.Helper()
+	x.addIdPUser(subject, email, nil)
+	return x.addUser(directory.SourceSCIM, email, email)
 }
 
-func (w *world) browser() *oidctest.Browser {
-	return oidctest.NewBrowser(&http.Transport{TLSClientConfig: w.trusting()})
+func (w *testEnv) browser() *oidctest.Browser {
+	return oidctest.NewBrowser(&http.Transport{TLSClientConfig: w.clientTLSConfig()})
 }
 
-func (w *world) trusting() *tls.Config { return &tls.Config{RootCAs: w.roots} }
+func (w *testEnv) clientTLSConfig() *tls.Config { return &tls.Config{RootCAs: w.roots} }
 
 // do is a request of a browser; a form goes as a page of ours sends it.
-func (w *world) do(b *oidctest.Browser, method, target string, form url.Values, header ...string) reply {
+func (w *testEnv) do(b *oidctest.Browser, method, target string, form url.Values, header ...string) reply {
 	w.t.Helper()
 	if method == http.MethodPost {
 		header = append([]string{"Content-Type", formType, "Sec-Fetch-Site", "same-origin"}, header...)
 	}
-	return w.exchange(b.Do, w.request(method, target, form.Encode(), header...))
+	return w.roundTrip(b.Do, w.newRequest(method, target, form.Encode(), header...))
 }
 
-// call is a request of a script on a page of ours.
-func (w *world) call(b *oidctest.Browser, method, target, body string, header ...string) reply {
+// doJSON is a request of a script on a page of ours.
+func (w *testEnv) doJSON(b *oidctest.Browser, method, target, body string, header ...string) reply {
 	w.t.Helper()
-	return w.exchange(b.Do, w.request(method, target, body, append([]string{"Content-Type", "application/json", "Sec-Fetch-Site", "same-origin"}, header...)...))
+	return w.roundTrip(b.Do, w.newRequest(method, target, body, append([]string{"Content-Type", "application/json", "Sec-Fetch-Site", "same-origin"}, header...)...))
 }
 
-func (w *world) get(b *oidctest.Browser, target string) reply {
+func (w *testEnv) get(b *oidctest.Browser, target string) reply {
 	w.t.Helper()
 	return w.do(b, http.MethodGet, target, nil)
 }
 
-// start posts the sign-in form and returns the address at the provider, empty if there is none.
-func (w *world) start(b *oidctest.Browser, form url.Values) (string, reply) {
+// startSignIn posts the sign-in form and returns the address at the provider, empty if there is none.
+func (w *testEnv) startSignIn(b *oidctest.Browser, form url.Values) (string, reply) {
 	w.t.Helper()
 	page := w.do(b, http.MethodPost, "/login/start", form)
 	return page.header.Get("Location"), page
 }
 
-// callback signs in at the provider and returns the address that it sends the browser back to, not yet visited.
-func (w *world) callback(b *oidctest.Browser, email, returnTo string) string {
+// signInUntilCallback signs in at the provider and returns the address that it sends the browser back to, not yet visited.
+func (w *testEnv) signInUntilCallback(b *oidctest.Browser, email, returnTo string) string {
 	w.t.Helper()
-	at, page := w.start(b, url.Values{"email": {email}, "return_to": {returnTo}})
-	if at == "" {
+	authURL, page := w.startSignIn(b, url.Values{"email": {email}, "return_to": {returnTo}})
+	if authURL == "" {
 		w.t.Fatalf("sign-in of %s did not start: %d\n%s", email, page.status, page.body)
 	}
-	return w.authorize(b, at, email)
+	return w.authenticateAtIdP(b, authURL, email)
 }
 
-func (w *world) authorize(b *oidctest.Browser, at, email string) string {
+func (w *testEnv) authenticateAtIdP(b *oidctest.Browser, authURL, email string) string {
 	w.t.Helper()
 	b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(u.Path, "/signin-oidc") }
 	defer func() { b.StopAt = nil }()
-	resp, _, err := b.SignIn(w.t.Context(), at, email, password)
+	resp, _, err := b.SignIn(w.t.Context(), authURL, email, password)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -199,23 +199,23 @@ func (w *world) authorize(b *oidctest.Browser, at, email string) string {
 	return location
 }
 
-// walk signs somebody in from the provider's address to the page at the end, whatever way the answer takes.
-func (w *world) walk(b *oidctest.Browser, at, login string) reply {
+// completeSignIn signs somebody in from the provider's address to the page at the end, whatever way the answer takes.
+func (w *testEnv) completeSignIn(b *oidctest.Browser, authURL, login string) reply {
 	w.t.Helper()
-	return w.exchange(func(r *http.Request) (*http.Response, error) {
-		resp, _, err := b.SignIn(r.Context(), at, login, password)
+	return w.roundTrip(func(r *http.Request) (*http.Response, error) {
+		resp, _, err := b.SignIn(r.Context(), authURL, login, password)
 		return resp, err
-	}, w.request(http.MethodGet, at, ""))
+	}, w.newRequest(http.MethodGet, authURL, ""))
 }
 
 // signIn walks all the way and returns the answer to the callback.
-func (w *world) signIn(b *oidctest.Browser, email string) reply {
+func (w *testEnv) signIn(b *oidctest.Browser, email string) reply {
 	w.t.Helper()
-	return w.get(b, w.callback(b, email, "/"))
+	return w.get(b, w.signInUntilCallback(b, email, "/"))
 }
 
 // session is GET /api/v1/session.
-func (w *world) session(b *oidctest.Browser) (int, map[string]any) {
+func (w *testEnv) session(b *oidctest.Browser) (int, map[string]any) {
 	w.t.Helper()
 	a := w.get(b, "/api/v1/session")
 	var doc map[string]any
@@ -225,16 +225,16 @@ func (w *world) session(b *oidctest.Browser) (int, map[string]any) {
 	return a.status, doc
 }
 
-// refused checks that a callback was refused for this reason and gave no session, and that the browser is either sent to the
+// wantRefusal checks that a callback was refused for this reason and gave no session, and that the browser is either sent to the
 // provider for a new attempt or sees a page with the reference of the log line.
-func (w *world) refused(b *oidctest.Browser, a reply, want oidc.Reason) {
+func (w *testEnv) wantRefusal(b *oidctest.Browser, a reply, want oidc.Reason) {
 	w.t.Helper()
 	line := w.logs.last("sign-in refused")
 	if got, _ := line["reason"].(string); got != string(want) {
 		w.t.Errorf("reason %q, want %q (status %d)", got, want, a.status)
 	}
 	reference, _ := line["reference"].(string)
-	if reference == "" || !anew(a) && (a.status < 400 || !strings.Contains(a.body, reference)) {
+	if reference == "" || !startsNewAttempt(a) && (a.status < 400 || !strings.Contains(a.body, reference)) {
 		w.t.Errorf("status %d, and the page does not show reference %q:\n%s", a.status, reference, a.body)
 	}
 	if status, _ := w.session(b); status != http.StatusUnauthorized {
@@ -242,12 +242,12 @@ func (w *world) refused(b *oidctest.Browser, a reply, want oidc.Reason) {
 	}
 }
 
-// anew reports whether an answer begins a new attempt at the provider.
-func anew(a reply) bool {
+// startsNewAttempt reports whether an answer begins a new attempt at the provider.
+func startsNewAttempt(a reply) bool {
 	return a.status == http.StatusSeeOther && strings.Contains(a.header.Get("Location"), "code_challenge=")
 }
 
-func (w *world) appURL() *url.URL {
+func (w *testEnv) serverURL() *url.URL {
 	u, err := url.Parse(w.server.URL)
 	if err != nil {
 		w.t.Fatal(err)
@@ -256,17 +256,17 @@ func (w *world) appURL() *url.URL {
 }
 
 // cookies returns the browser's cookies whose name contains part.
-func (w *world) cookies(b *oidctest.Browser, part string) []*http.Cookie {
-	return slices.DeleteFunc(b.Cookies(w.appURL()), func(c *http.Cookie) bool { return !strings.Contains(c.Name, part) })
+func (w *testEnv) cookies(b *oidctest.Browser, part string) []*http.Cookie {
+	return slices.DeleteFunc(b.Cookies(w.serverURL()), func(c *http.Cookie) bool { return !strings.Contains(c.Name, part) })
 }
 
-func (x *tenant) script(algorithm jose.SignatureAlgorithm, faults ...oidctest.Fault) {
-	x.world.t.Helper()
+func (x *tenant) configureIdP(algorithm jose.SignatureAlgorithm, faults ...oidctest.Fault) {
+	x.env.t.Helper()
 	if algorithm == "" {
 		algorithm = jose.ES256
 	}
 	if err := x.provider.SetAlgorithm(algorithm); err != nil {
-		x.world.t.Fatal(err)
+		x.env.t.Fatal(err)
 	}
 	x.provider.Script(oidctest.Faults{Lasting: faults})
 }

@@ -12,33 +12,33 @@ import (
 	"domicile/oidc/apps"
 )
 
-func (s *shop) suspend(to bool) {
-	s.world.t.Helper()
-	s.change(func(f *command.OrganizationFields) { f.Suspended = to })
+func (s *appEnv) setSuspended(suspended bool) {
+	s.testEnv.t.Helper()
+	s.updateOrg(func(f *command.OrganizationFields) { f.Suspended = suspended })
 }
 
 // People of a suspended organization are nobody to applications, and read why when they sign in. Its owners come in, and to no application.
-func TestSuspended_applications(t *testing.T) {
-	s := newShop(t, false)
-	s.propose(&command.ChangeGrants{Put: []command.Grant{{User: s.both("ada", "ada@acme.example"), Role: directory.RoleOwner}}})
-	b := s.enter(buyer)
-	code := s.code(b)
-	s.suspend(true)
+func TestSuspended_blocksApplications(t *testing.T) {
+	s := newAppEnv(t, false)
+	s.propose(&command.ChangeGrants{Put: []command.Grant{{User: s.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}}})
+	b := s.newSignedInBrowser(appUserEmail)
+	code := s.obtainCode(b)
+	s.setSuspended(true)
 	if a := s.get(b, apps.PathVerify); a.status != http.StatusUnauthorized {
 		t.Errorf("a session from before opens applications: %d", a.status)
 	}
-	if a := s.backend(http.MethodPost, apps.PathToken, buying(code)); a.status != http.StatusBadRequest || !strings.Contains(a.body, string(authserver.CodeInvalidGrant)) {
+	if a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code)); a.status != http.StatusBadRequest || !strings.Contains(a.body, string(authserver.CodeInvalidGrant)) {
 		t.Errorf("a code from before buys %d %s", a.status, a.body)
 	}
-	if a := s.signIn(s.browser(), buyer); a.status != http.StatusForbidden || !strings.Contains(a.body, "Your organization is suspended") {
+	if a := s.signIn(s.browser(), appUserEmail); a.status != http.StatusForbidden || !strings.Contains(a.body, "Your organization is suspended") {
 		t.Errorf("signing in: %d\n%s", a.status, a.body)
 	}
-	owner := s.enter("ada@acme.example")
+	owner := s.newSignedInBrowser("ada@acme.example")
 	if a := s.get(owner, apps.PathVerify); a.status != http.StatusForbidden {
 		t.Errorf("an owner's session opens applications: %d", a.status)
 	}
-	if told := s.told(s.get(owner, s.asking())); told.Get("error") != string(authserver.CodeAccessDenied) || told.Has("code") {
-		t.Errorf("the application is told %v", told)
+	if params := s.appCallbackParams(s.get(owner, s.authorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
+		t.Errorf("the application is told %v", params)
 	}
 	if a := s.get(owner, "/api/v1/session"); a.status != http.StatusUnauthorized {
 		t.Errorf("an owner's session: %d %s", a.status, a.body)
@@ -48,19 +48,19 @@ func TestSuspended_applications(t *testing.T) {
 			t.Errorf("%s tells owners nothing: %d\n%s", path, a.status, a.body)
 		}
 	}
-	s.suspend(false)
-	if a := s.get(s.enter(buyer), apps.PathVerify); a.status != http.StatusOK {
+	s.setSuspended(false)
+	if a := s.get(s.newSignedInBrowser(appUserEmail), apps.PathVerify); a.status != http.StatusOK {
 		t.Errorf("afterwards: %d", a.status)
 	}
 }
 
 // Invited people read the same once their code is right, and not before.
-func TestSuspended_code(t *testing.T) {
-	p := newParlour(t)
-	(&shop{world: p.world, tenant: p.tenant}).suspend(true)
+func TestSuspended_blocksEmailCodeSignIn(t *testing.T) {
+	p := newLocalEnv(t)
+	(&appEnv{testEnv: p.testEnv, tenant: p.tenant}).setSuspended(true)
 	b := p.browser()
-	p.post(b, "/login/local/mail", url.Values{"email": {guestAddress}, "organization": {"acme"}})
-	a := p.post(b, "/login/local/code", url.Values{"code": {p.letter(guestAddress, mailedCode)}})
+	p.post(b, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}})
+	a := p.post(b, "/login/local/code", url.Values{"code": {p.extractFromEmail(invitedEmail, emailCodePattern)}})
 	if a.status != http.StatusForbidden || !strings.Contains(a.body, "Your organization is suspended") {
 		t.Errorf("%d\n%s", a.status, a.body)
 	}
@@ -68,38 +68,38 @@ func TestSuspended_code(t *testing.T) {
 
 // The operator suspends over the API and on a page that says how many people it concerns; owners do not. What the identity provider
 // sends meanwhile is kept.
-func TestSuspended_operator(t *testing.T) {
-	o := newOffice(t)
-	e := o.estate("acme")
-	id := e.provisioned("sam")
+func TestSuspended_isControlledByOperator(t *testing.T) {
+	o := newAdminEnv(t)
+	e := o.newOrgFixture("acme")
+	id := e.provisionUser("sam")
 	path := "/api/v1/organizations/" + string(e.id)
-	o.refused(ask{method: "PATCH", path: path, session: e.owner, body: `{"suspended":true}`}, http.StatusForbidden, "suspended")
-	o.refused(ask{method: "PATCH", path: path, body: `{"suspended":"yes"}`}, http.StatusBadRequest, "suspended")
+	o.wantProblem(adminRequest{method: "PATCH", path: path, session: e.owner, body: `{"suspended":true}`}, http.StatusForbidden, "suspended")
+	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"suspended":"yes"}`}, http.StatusBadRequest, "suspended")
 	for range 2 {
-		if got := o.must(http.StatusOK, ask{method: "PATCH", path: path, body: `{"suspended":true}`}); got["suspended"] != true {
+		if got := o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"suspended":true}`}); got["suspended"] != true {
 			t.Errorf("suspended: %v", got)
 		}
 	}
-	if got := o.do(ask{method: "GET", path: path, session: e.owner}); got.status != http.StatusUnauthorized {
+	if got := o.do(adminRequest{method: "GET", path: path, session: e.owner}); got.status != http.StatusUnauthorized {
 		t.Errorf("the owner's session from before: %d", got.status)
 	}
-	e.provisioned("late")
-	e.scim("PUT", "/Users/"+id, `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"sam","active":false}`)
-	operator := o.operator()
+	e.provisionUser("late")
+	e.mustSCIM("PUT", "/Users/"+id, `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"sam","active":false}`)
+	operator := o.signInAsOperator()
 	const page = "/region/organizations"
-	if got := o.send(page, operator, "do=resume", "id="+string(e.id)); got.status != http.StatusOK || !strings.Contains(got.body, `value="suspend"`) {
+	if got := o.postFormWithLinkCookie(page, operator, "do=resume", "id="+string(e.id)); got.status != http.StatusOK || !strings.Contains(got.body, `value="suspend"`) {
 		t.Errorf("taken back: %d\n%s", got.status, got.body)
 	}
-	if got := o.must(http.StatusOK, ask{method: "GET", path: path + "/users/" + id}); got["active"] != false {
+	if got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/users/" + id}); got["active"] != false {
 		t.Errorf("the deactivation during the suspension is lost: %v", got)
 	}
-	if got := o.send(page, operator, "do=suspend", "id="+string(e.id), "name=Acme"); got.status != http.StatusOK || !strings.Contains(got.body, "could no longer sign in") {
+	if got := o.postFormWithLinkCookie(page, operator, "do=suspend", "id="+string(e.id), "name=Acme"); got.status != http.StatusOK || !strings.Contains(got.body, "could no longer sign in") {
 		t.Errorf("the question: %d\n%s", got.status, got.body)
 	}
-	if got := o.must(http.StatusOK, ask{method: "GET", path: path}); got["suspended"] != false {
+	if got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}); got["suspended"] != false {
 		t.Error("the question alone suspended it")
 	}
-	if got := o.send(page, operator, "do=suspend-now", "id="+string(e.id)); got.status != http.StatusOK || !strings.Contains(got.body, `value="resume"`) {
+	if got := o.postFormWithLinkCookie(page, operator, "do=suspend-now", "id="+string(e.id)); got.status != http.StatusOK || !strings.Contains(got.body, `value="resume"`) {
 		t.Errorf("suspended: %d\n%s", got.status, got.body)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// serverKind begins the span of a request.
-var serverKind = []trace.SpanStartOption{trace.WithSpanKind(trace.SpanKindServer)}
+// serverSpanOptions begins the span of a request.
+var serverSpanOptions = []trace.SpanStartOption{trace.WithSpanKind(trace.SpanKindServer)}
 
 // serverSpan is what the span of a request says, by OpenTelemetry's conventions for HTTP servers. What they have and may name a
 // person or hold a secret is left out: the client's address and user agent, the query, and in the path whatever is no part of
@@ -23,29 +23,29 @@ type serverSpan struct {
 	attributes []attribute.KeyValue
 }
 
-// spanOf describes the requests of a route; one without a method stands for paths that no route has.
-func (a *server) spanOf(r route) serverSpan {
+// newServerSpan describes the requests of a route; one without a method stands for paths that no route has.
+func (a *server) newServerSpan(r route) serverSpan {
 	scheme := "http"
 	if a.secure {
 		scheme = "https"
 	}
 	if r.method == "" {
-		return serverSpan{attributes: []attribute.KeyValue{semconv.URLScheme(scheme), semconv.URLPath(r.path + hidden)}}
+		return serverSpan{attributes: []attribute.KeyValue{semconv.URLScheme(scheme), semconv.URLPath(r.path + redacted)}}
 	}
 	return serverSpan{name: r.method + " " + r.path, attributes: []attribute.KeyValue{
-		semconv.URLScheme(scheme), semconv.URLPath(hideParameters(r.path)), semconv.HTTPRoute(r.path),
+		semconv.URLScheme(scheme), semconv.URLPath(redactParameters(r.path)), semconv.HTTPRoute(r.path),
 	}}
 }
 
-// hidden is what the conventions put in the place of what is not for everybody.
-const hidden = "REDACTED"
+// redacted is what the conventions put in the place of what is not for everybody.
+const redacted = "REDACTED"
 
-// hideParameters returns the path of a route with nothing in the places of its parameters.
-func hideParameters(path string) string {
+// redactParameters returns the path of a route with nothing in the places of its parameters.
+func redactParameters(path string) string {
 	parts := strings.Split(path, "/")
 	for i, part := range parts {
 		if at := strings.IndexAny(part, ":*"); at >= 0 {
-			parts[i] = part[:at] + hidden
+			parts[i] = part[:at] + redacted
 		}
 	}
 	return strings.Join(parts, "/")
@@ -55,14 +55,14 @@ func (s *serverSpan) nameFor(r *http.Request) string {
 	if s.name != "" {
 		return s.name
 	}
-	if _, known := methods[r.Method]; known {
+	if _, known := knownMethods[r.Method]; known {
 		return r.Method
 	}
 	return "HTTP"
 }
 
-// methods are those that the conventions know. The text of another one is the client's own.
-var methods = map[string]attribute.KeyValue{
+// knownMethods are those that the conventions know. The text of another one is the client's own.
+var knownMethods = map[string]attribute.KeyValue{
 	http.MethodGet: semconv.HTTPRequestMethodGet, http.MethodHead: semconv.HTTPRequestMethodHead,
 	http.MethodPost: semconv.HTTPRequestMethodPost, http.MethodPut: semconv.HTTPRequestMethodPut,
 	http.MethodPatch: semconv.HTTPRequestMethodPatch, http.MethodDelete: semconv.HTTPRequestMethodDelete,
@@ -70,8 +70,8 @@ var methods = map[string]attribute.KeyValue{
 	http.MethodTrace: semconv.HTTPRequestMethodTrace,
 }
 
-func methodOf(r *http.Request) attribute.KeyValue {
-	if method, ok := methods[r.Method]; ok {
+func methodAttribute(r *http.Request) attribute.KeyValue {
+	if method, ok := knownMethods[r.Method]; ok {
 		return method
 	}
 	return semconv.HTTPRequestMethodOther
@@ -81,7 +81,7 @@ func methodOf(r *http.Request) attribute.KeyValue {
 func (s *serverSpan) end(span trace.Span, r *http.Request, status int) {
 	failed := status >= http.StatusInternalServerError
 	if failed || span.IsRecording() {
-		span.SetAttributes(append(slices.Clip(s.attributes), methodOf(r), semconv.HTTPResponseStatusCode(status))...)
+		span.SetAttributes(append(slices.Clip(s.attributes), methodAttribute(r), semconv.HTTPResponseStatusCode(status))...)
 	}
 	if failed {
 		span.SetAttributes(semconv.ErrorTypeKey.String(strconv.Itoa(status)))

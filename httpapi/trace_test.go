@@ -22,7 +22,7 @@ import (
 )
 
 // The span of a request is one of a server, as OpenTelemetry's conventions for HTTP describe it, and names nobody.
-func TestSpans_ofServer(t *testing.T) {
+func TestServerSpans_followHTTPConventions(t *testing.T) {
 	file := t.TempDir() + "/spans"
 	tracing, err := telemetry.NewTracing(t.Context(), telemetry.TraceConfig{File: file, Sample: 1})
 	if err != nil {
@@ -39,9 +39,9 @@ func TestSpans_ofServer(t *testing.T) {
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
 	for path, err := range map[string]error{"/scim/v2/:organization/Users/*id": nil, "/broken": errors.New("no")} {
-		engine.GET(path, a.serve(route{method: http.MethodGet, path: path, class: classAPI, handler: func(*gin.Context) error { return err }}))
+		engine.GET(path, a.newRouteHandler(route{method: http.MethodGet, path: path, class: classAPI, handler: func(*gin.Context) error { return err }}))
 	}
-	a.unmatched(engine)
+	a.handleUnmatched(engine)
 	for _, request := range []*http.Request{
 		httptest.NewRequest(http.MethodGet, "/scim/v2/acme/Users/rosa@acme.example?filter=rosa", nil),
 		httptest.NewRequest(http.MethodGet, "/broken", nil),

@@ -17,12 +17,12 @@ func (a *server) startSpan(ctx context.Context, name string, r *http.Request, ev
 	parent := a.Tracing.Parent(r.Header)
 	switch {
 	case !parent.IsValid():
-		return a.tracer.Start(ctx, name, serverKind...)
+		return a.tracer.Start(ctx, name, serverSpanOptions...)
 	case a.trustsTrace(r):
 		event.SetRequestID(telemetry.NewRequestID())
-		return a.tracer.Start(a.Tracing.Continue(ctx, parent), name, serverKind...)
+		return a.tracer.Start(a.Tracing.Continue(ctx, parent), name, serverSpanOptions...)
 	default:
-		return a.tracer.Start(ctx, name, append(slices.Clip(serverKind), trace.WithLinks(trace.Link{SpanContext: parent}))...)
+		return a.tracer.Start(ctx, name, append(slices.Clip(serverSpanOptions), trace.WithLinks(trace.Link{SpanContext: parent}))...)
 	}
 }
 

@@ -48,21 +48,21 @@ func (r tracedRequest) send(t *testing.T) (spans []byte, log, requestID string) 
 	a := &server{
 		Deps: Deps{
 			Logger: logger, Metrics: telemetry.NewHTTPMetrics(prometheus.NewRegistry()), Now: time.Now, Tracing: tracing,
-			TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}, ClientHeader: forwarded, TrustForwardedTraces: r.trustForwarded,
+			TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}, ClientHeader: defaultClientHeader, TrustForwardedTraces: r.trustForwarded,
 		},
 		events: telemetry.NewEventLog(logger, telemetry.EventLogConfig{}), tracer: tracing.Tracer("test"),
 	}
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
-	engine.GET("/x", a.serve(route{method: http.MethodGet, path: "/x", class: classAPI, handler: func(*gin.Context) error { return nil }}))
+	engine.GET("/x", a.newRouteHandler(route{method: http.MethodGet, path: "/x", class: classAPI, handler: func(*gin.Context) error { return nil }}))
 
 	request, response := httptest.NewRequest(http.MethodGet, "/x", nil), httptest.NewRecorder()
 	request.RemoteAddr = r.peer
 	request.Header.Set("traceparent", "00-"+callerTrace+"-"+callerSpan+map[bool]string{false: "-01", true: "-00"}[r.unsampled])
 	if r.client != "" {
-		request.Header.Set(forwarded, r.client)
+		request.Header.Set(defaultClientHeader, r.client)
 	}
-	tidy{engine, forwarded}.ServeHTTP(response, request)
+	requestNormalizer{engine, defaultClientHeader}.ServeHTTP(response, request)
 	if err := tracing.Shutdown(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ type exportedSpan struct {
 	Links    []exportedSpan
 }
 
-func TestTraceparent_ofATrustedCallerIsContinued(t *testing.T) {
+func TestTraceparent_continuesTraceOfTrustedCaller(t *testing.T) {
 	for name, request := range trustedCallers {
 		request.config.ParentBased = true
 		spans, log, requestID := request.send(t)
@@ -113,7 +113,7 @@ func TestTraceparent_ofATrustedCallerIsContinued(t *testing.T) {
 	}
 }
 
-func TestTraceparent_ofAnUntrustedCallerIsOnlyLinked(t *testing.T) {
+func TestTraceparent_onlyLinksTraceOfUntrustedCaller(t *testing.T) {
 	for name, request := range untrustedCallers {
 		request.config.Sample = 1
 		spans, log, requestID := request.send(t)
@@ -127,7 +127,7 @@ func TestTraceparent_ofAnUntrustedCallerIsOnlyLinked(t *testing.T) {
 	}
 }
 
-func TestTraceparent_ofAnUntrustedCallerCannotForceSampling(t *testing.T) {
+func TestTraceparent_untrustedCallerCannotForceSampling(t *testing.T) {
 	for name, request := range untrustedCallers {
 		request.config = telemetry.TraceConfig{Sample: 1e-15, ParentBased: true}
 		if spans, _, _ := request.send(t); len(spans) > 0 {

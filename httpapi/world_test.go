@@ -29,42 +29,42 @@ import (
 	"domicile/internal/egress/egresstest"
 )
 
-// home is whose ledger a world has.
-var home = state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
+// testIdentity is whose ledger a world has.
+var testIdentity = state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
 
-// world is a region of two nodes over a ledger in memory, behind one address. Everything is https, as in production, unless it is in
+// testEnv is a region of two nodes over a ledger in memory, behind one address. Everything is https, as in production, unless it is in
 // development. Who comes to it has a view of their own: an operator an office, an identity provider's people a tenant, a buyer a shop.
-type world struct {
-	t       testing.TB
-	ledger  *fsmtest.Ledger
-	crew    *admintest.Crew
-	dns     *dnstest.Server
-	parts   services.Parts // of nodes that are made from now on
-	limited bool           // they count how often somebody asks
-	unready atomic.Bool
-	logs    *logBuffer
+type testEnv struct {
+	t           testing.TB
+	ledger      *fsmtest.Ledger
+	cluster     *admintest.FakeCluster
+	dns         *dnstest.Server
+	parts       services.Parts // of nodes that are made from now on
+	rateLimited bool           // they count how often somebody asks
+	notReady    atomic.Bool
+	logs        *logBuffer
 
 	server *httptest.Server
 	roots  *x509.CertPool
 	tls    *tls.Config
-	letterbox
-	telephones telephones
+	fakeMailbox
+	phoneSender fakePhoneSender
 
-	nodes []*node
-	turn  atomic.Int64 // which node answers
+	nodes      []*node
+	activeNode atomic.Int64 // which node answers
 }
 
-func newWorld(t testing.TB, dev bool) *world {
+func newTestEnv(t testing.TB, dev bool) *testEnv {
 	t.Helper()
-	return newWorldOver(t, admintest.NewLedger(t), dev)
+	return newTestEnvWithLedger(t, admintest.NewLedger(t), dev)
 }
 
-func newWorldOver(t testing.TB, ledger *fsmtest.Ledger, dev bool) *world {
+func newTestEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *testEnv {
 	t.Helper()
-	w := &world{t: t, ledger: ledger, crew: admintest.NewCrew("us-1", "us-2", "us-3"), dns: dnstest.New(t), logs: &logBuffer{}, roots: x509.NewCertPool()}
+	w := &testEnv{t: t, ledger: ledger, cluster: admintest.NewFakeCluster("us-1", "us-2", "us-3"), dns: dnstest.New(t), logs: &logBuffer{}, roots: x509.NewCertPool()}
 	w.server = httptest.NewUnstartedServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-		turn := w.turn.Load() // before the nodes are looked at: they were set before it was
-		w.nodes[turn].ServeHTTP(rw, r)
+		i := w.activeNode.Load() // before the nodes are looked at: they were set before it was
+		w.nodes[i].ServeHTTP(rw, r)
 	}))
 	if dev {
 		w.server.Start()
@@ -75,46 +75,46 @@ func newWorldOver(t testing.TB, ledger *fsmtest.Ledger, dev bool) *world {
 	}
 	t.Cleanup(w.server.Close)
 	w.parts = servicestest.Parts(t, ledger, w.dns)
-	w.parts.Providers = egress.New(egress.Config{AllowLoopback: true, AllowHTTP: dev, RootCAs: w.roots, Resolver: w.dns.Resolver(), Last: egresstest.Loopback(t)})
-	w.parts.Operator, w.parts.Dev, w.parts.Mail, w.parts.Phone = w.crew, dev, w.deliver, &w.telephones
+	w.parts.Providers = egress.New(egress.Config{AllowLoopback: true, AllowHTTP: dev, RootCAs: w.roots, Resolver: w.dns.Resolver(), BeforeConnect: egresstest.LoopbackOnly(t)})
+	w.parts.Operator, w.parts.Dev, w.parts.Mail, w.parts.Phone = w.cluster, dev, w.deliver, &w.phoneSender
 	w.parts.Logger = slog.New(slog.NewJSONHandler(w.logs, nil))
 	w.parts.Ready = func() error {
-		if w.unready.Load() {
+		if w.notReady.Load() {
 			return errors.New("draining")
 		}
 		return nil
 	}
-	w.reachedAt(w.server.URL, w.server.URL)
-	w.renew(2)
+	w.setPublicURLs(w.server.URL, w.server.URL)
+	w.replaceNodes(2)
 	return w
 }
 
-// reachedAt says where nodes that are made from now on, and their sign-in page, say that they are.
-func (w *world) reachedAt(url, login string) {
+// setPublicURLs says where nodes that are made from now on, and their sign-in page, say that they are.
+func (w *testEnv) setPublicURLs(url, login string) {
 	w.parts.Region.URL, w.parts.Region.LoginURL = url, login+"/login"
 	w.parts.Regions[0] = w.parts.Region
 }
 
-// renew replaces all nodes by so many new ones, of the parts as they are now.
-func (w *world) renew(many int) {
+// replaceNodes replaces all nodes by so many new ones, of the parts as they are now.
+func (w *testEnv) replaceNodes(n int) {
 	w.nodes = nil
-	for range many {
-		w.nodes = append(w.nodes, w.node())
+	for range n {
+		w.nodes = append(w.nodes, w.newNode())
 	}
-	w.turn.Store(0)
+	w.activeNode.Store(0)
 }
 
 // node is one of a world: its own services over the shared ledger, made when somebody first needs them.
 type node struct {
-	parts   services.Parts
-	limited bool
-	once    sync.Once
-	made    *services.Services
-	handler http.Handler
+	parts       services.Parts
+	rateLimited bool
+	once        sync.Once
+	svc         *services.Services
+	handler     http.Handler
 }
 
-func (w *world) node() *node {
-	n := &node{parts: w.parts, limited: w.limited}
+func (w *testEnv) newNode() *node {
+	n := &node{parts: w.parts, rateLimited: w.rateLimited}
 	n.parts.Registry = prometheus.NewRegistry()
 	if n.parts.Applications == nil {
 		n.parts.Applications = n.parts.Providers.HTTP()
@@ -125,17 +125,17 @@ func (w *world) node() *node {
 func (n *node) services() *services.Services {
 	n.once.Do(func() {
 		var err error
-		if n.made, err = services.New(n.parts); err != nil {
+		if n.svc, err = services.New(n.parts); err != nil {
 			panic(err) // the parts are a test's
 		}
-		if !n.limited {
-			n.made.HTTP.Limiter = nil
+		if !n.rateLimited {
+			n.svc.HTTP.Limiter = nil
 		}
-		if n.handler, err = httpapi.New(n.made.HTTP); err != nil {
+		if n.handler, err = httpapi.New(n.svc.HTTP); err != nil {
 			panic(err)
 		}
 	})
-	return n.made
+	return n.svc
 }
 
 func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -150,8 +150,8 @@ type reply struct {
 	body   string
 }
 
-// request makes a request of the world's own address, or of another one. The header comes as names and values; the last of a name counts.
-func (w *world) request(method, target, body string, header ...string) *http.Request {
+// newRequest makes a request of the world's own address, or of another one. The header comes as names and values; the last of a name counts.
+func (w *testEnv) newRequest(method, target, body string, header ...string) *http.Request {
 	w.t.Helper()
 	if strings.HasPrefix(target, "/") {
 		target = w.server.URL + target
@@ -168,8 +168,8 @@ func (w *world) request(method, target, body string, header ...string) *http.Req
 	return r
 }
 
-// exchange sends a request by a client and reads the answer.
-func (w *world) exchange(send func(*http.Request) (*http.Response, error), r *http.Request) reply {
+// roundTrip sends a request by a client and reads the answer.
+func (w *testEnv) roundTrip(send func(*http.Request) (*http.Response, error), r *http.Request) reply {
 	w.t.Helper()
 	resp, err := send(r)
 	if err != nil {
@@ -184,9 +184,9 @@ func (w *world) exchange(send func(*http.Request) (*http.Response, error), r *ht
 }
 
 // send is a request of a machine, to the node that has its turn.
-func (w *world) send(method, target, contentType, body string, header ...string) reply {
+func (w *testEnv) send(method, target, contentType, body string, header ...string) reply {
 	w.t.Helper()
-	return w.exchange(w.server.Client().Do, w.request(method, target, body, append([]string{"Content-Type", contentType}, header...)...))
+	return w.roundTrip(w.server.Client().Do, w.newRequest(method, target, body, append([]string{"Content-Type", contentType}, header...)...))
 }
 
 // logBuffer keeps log lines.

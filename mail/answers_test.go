@@ -36,25 +36,25 @@ func (r *relay) NewSession(c *smtp.Conn) (smtp.Session, error) {
 }
 
 // The mail server hears our own name from the first line on, also before TLS.
-func TestField_surroundings06_ownName(t *testing.T) {
-	settings, pool := certified()
-	for _, way := range []mail.Security{mail.StartTLS, mail.Implicit, mail.None} {
+func TestSend_usesSenderDomainInEHLO(t *testing.T) {
+	settings, pool := newTLSConfig()
+	for _, mode := range []mail.Security{mail.StartTLS, mail.Implicit, mail.None} {
 		sink := new(mailtest.Sink)
 		strict := &relay{Backend: sink}
 		server := smtp.NewServer(strict)
 		server.Domain, server.TLSConfig = "relay.example", settings
-		s := newSender(t, mail.Config{Security: way, RootCAs: pool, Server: serve(t, server, way == mail.Implicit)})
-		if err := s.Send(t.Context(), letter()); err != nil || len(sink.Letters()) != 1 {
-			t.Errorf("%s: %v, %d letters came", way, err, len(sink.Letters()))
+		s := newSender(t, mail.Config{Security: mode, RootCAs: pool, Server: serve(t, server, mode == mail.Implicit)})
+		if err := s.Send(t.Context(), testMessage()); err != nil || len(sink.Messages()) != 1 {
+			t.Errorf("%s: %v, %d letters came", mode, err, len(sink.Messages()))
 		}
 		if slices.ContainsFunc(strict.names, func(name string) bool { return name != "us.example.com" }) || len(strict.names) == 0 {
-			t.Errorf("%s: it heard %q", way, strict.names)
+			t.Errorf("%s: it heard %q", mode, strict.names)
 		}
 	}
 }
 
 // An error about the sender or a quota is temporary; one about the recipient is permanent.
-func TestField_surroundings07_enhancedCodes(t *testing.T) {
+func TestSend_classifiesEnhancedStatusCodes(t *testing.T) {
 	for _, c := range []struct {
 		code     int
 		enhanced smtp.EnhancedCode
@@ -67,17 +67,17 @@ func TestField_surroundings07_enhancedCodes(t *testing.T) {
 		{550, smtp.EnhancedCode{5, 7, 26}, "unauthenticated email from us.example.com is not accepted", mail.ErrDenied},
 		{554, smtp.EnhancedCode{5, 2, 252}, "SendAsDenied", mail.ErrDenied},
 		{550, smtp.EnhancedCode{5, 7, 708}, "traffic not accepted from this IP", mail.ErrDenied},
-		{550, smtp.EnhancedCode{5, 7, 1}, "relaying denied, or this list is closed", mail.ErrPutOff},
-		{550, smtp.EnhancedCode{5, 7, 133}, "only people of the organization write to this group", mail.ErrRefused},
-		{550, smtp.EnhancedCode{5, 4, 1}, "recipient address rejected", mail.ErrRefused},
-		{552, smtp.EnhancedCode{5, 2, 2}, "mailbox full", mail.ErrRefused},
-		{550, smtp.NoEnhancedCode, "no such user", mail.ErrRefused},
+		{550, smtp.EnhancedCode{5, 7, 1}, "relaying denied, or this list is closed", mail.ErrDeferred},
+		{550, smtp.EnhancedCode{5, 7, 133}, "only people of the organization write to this group", mail.ErrRejected},
+		{550, smtp.EnhancedCode{5, 4, 1}, "recipient address rejected", mail.ErrRejected},
+		{552, smtp.EnhancedCode{5, 2, 2}, "mailbox full", mail.ErrRejected},
+		{550, smtp.NoEnhancedCode, "no such user", mail.ErrRejected},
 	} {
-		sink := &mailtest.Sink{Refuse: func(string) *smtp.SMTPError {
+		sink := &mailtest.Sink{Reject: func(string) *smtp.SMTPError {
 			return &smtp.SMTPError{Code: c.code, EnhancedCode: c.enhanced, Message: c.text}
 		}}
-		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(), letter())
-		for _, kind := range []error{mail.ErrRefused, mail.ErrDenied, mail.ErrPutOff} {
+		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(), testMessage())
+		for _, kind := range []error{mail.ErrRejected, mail.ErrDenied, mail.ErrDeferred} {
 			if errors.Is(err, kind) != (kind == c.want) {
 				t.Errorf("%d %v is understood as %v, want %v", c.code, c.enhanced, err, c.want)
 			}
@@ -86,9 +86,9 @@ func TestField_surroundings07_enhancedCodes(t *testing.T) {
 }
 
 // Tokens come from the configured endpoint, are used until shortly before they expire, and are fetched again after a refusal.
-func TestField_surroundings08_xoauth2(t *testing.T) {
-	settings, pool := certified()
-	made, life := 0, 3600
+func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
+	settings, pool := newTLSConfig()
+	issued, lifetime := 0, 3600
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_ = r.ParseForm()
 		id, secret, basic := r.BasicAuth()
@@ -101,12 +101,12 @@ func TestField_surroundings08_xoauth2(t *testing.T) {
 			_, _ = w.Write([]byte(`{"error":"invalid_client","error_description":"of rosa@acme.example"}`))
 			return
 		}
-		made++
-		_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "token-" + string(rune('0'+made)), "token_type": "Bearer", "expires_in": life})
+		issued++
+		_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "token-" + string(rune('0'+issued)), "token_type": "Bearer", "expires_in": lifetime})
 	}))
 	t.Cleanup(endpoint.Close)
-	good := "token-1"
-	sink := &mailtest.Sink{Token: func(username, token string) bool { return username == "no-reply@us.example.com" && token == good }}
+	validToken := "token-1"
+	sink := &mailtest.Sink{Token: func(username, token string) bool { return username == "no-reply@us.example.com" && token == validToken }}
 	server := sink.Server()
 	server.TLSConfig = settings
 	now := time.Now()
@@ -124,35 +124,35 @@ func TestField_surroundings08_xoauth2(t *testing.T) {
 	}
 	s := sender("s3cret")
 	for range 2 {
-		if err := s.Send(t.Context(), letter()); err != nil {
+		if err := s.Send(t.Context(), testMessage()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if made != 1 {
-		t.Errorf("%d tokens for two letters", made)
+	if issued != 1 {
+		t.Errorf("%d tokens for two letters", issued)
 	}
-	now, good, life = now.Add(56*time.Minute), "token-2", 7200
-	if err := s.Send(t.Context(), letter()); err != nil || made != 2 {
-		t.Errorf("shortly before its end: %v, %d tokens", err, made)
+	now, validToken, lifetime = now.Add(56*time.Minute), "token-2", 7200
+	if err := s.Send(t.Context(), testMessage()); err != nil || issued != 2 {
+		t.Errorf("shortly before its end: %v, %d tokens", err, issued)
 	}
-	good = "token-3"
-	if err := s.Send(t.Context(), letter()); !errors.Is(err, mail.ErrDenied) || !strings.Contains(err.Error(), "535") {
+	validToken = "token-3"
+	if err := s.Send(t.Context(), testMessage()); !errors.Is(err, mail.ErrDenied) || !strings.Contains(err.Error(), "535") {
 		t.Errorf("with a token that was taken back: %v", err)
 	}
-	if err := s.Send(t.Context(), letter()); err != nil || made != 3 {
-		t.Errorf("after that: %v, %d tokens", err, made)
+	if err := s.Send(t.Context(), testMessage()); err != nil || issued != 3 {
+		t.Errorf("after that: %v, %d tokens", err, issued)
 	}
-	if err := sender("other").Send(t.Context(), letter()); err == nil || !strings.Contains(err.Error(), `401 "invalid_client"`) || strings.Contains(err.Error(), "rosa") {
+	if err := sender("other").Send(t.Context(), testMessage()); err == nil || !strings.Contains(err.Error(), `401 "invalid_client"`) || strings.Contains(err.Error(), "rosa") {
 		t.Errorf("with another secret: %v", err)
 	}
 }
 
 // A server that rejects the announced size still accepts other letters.
-func TestSend_tooLargeConcernsOnlyThatLetter(t *testing.T) {
+func TestSend_sizeLimitRejectsOnlyThatEmail(t *testing.T) {
 	server := new(mailtest.Sink).Server()
 	server.MaxMessageBytes = 100
-	err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, server, false)}).Send(t.Context(), letter())
-	if !errors.Is(err, mail.ErrRefused) {
+	err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, server, false)}).Send(t.Context(), testMessage())
+	if !errors.Is(err, mail.ErrRejected) {
 		t.Errorf("%v, want a rejection of the letter", err)
 	}
 }

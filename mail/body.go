@@ -17,96 +17,96 @@ type frame struct {
 
 // Picture returns the logo for letters in its display size, or nil. Few mail programs show SVG, and some ignore sizes in styles.
 func (f *frame) Picture() *ui.Logo {
-	const high, wide = 40, 220 // pixels at most
+	const maxHeight, maxWidth = 40, 220 // pixels at most
 	logo := f.Logo
 	if !f.Own || logo.Width == 0 || logo.Height == 0 {
 		return nil
 	}
-	scale := min(1, high/float64(logo.Height), wide/float64(logo.Width))
+	scale := min(1, maxHeight/float64(logo.Height), maxWidth/float64(logo.Width))
 	logo.Width, logo.Height = max(1, int(scale*float64(logo.Width))), max(1, int(scale*float64(logo.Height)))
 	return &logo
 }
 
-// page is the HTML of a letter. Its styles stand where they count, because mail programs read no style sheets; it sets no colours but the
+// htmlSource is the HTML of a letter. Its styles stand where they count, because mail programs read no style sheets; it sets no colours but the
 // button's, so that each mail program can show it in its own, dark ones too.
 //
 //go:embed letter.html
-var page string
+var htmlSource string
 
-var pageTemplate = template.Must(template.New("letter").Funcs(template.FuncMap{
-	"line": line, "logo": func() template.URL { return "cid:" + logoID },
-}).Parse(page))
+var htmlTemplate = template.Must(template.New("letter").Funcs(template.FuncMap{
+	"line": singleLine, "logo": func() template.URL { return "cid:" + logoID },
+}).Parse(htmlSource))
 
-// line is a text as the body has it.
-func line(text string) string { return clean(text, len(text)) }
+// singleLine is a text as the body has it.
+func singleLine(text string) string { return sanitizeLine(text, len(text)) }
 
-// html returns the letter as HTML.
-func (l *Letter) html(around *frame) (string, error) {
+// renderHTML returns the letter as HTML.
+func (m *Message) renderHTML(f *frame) (string, error) {
 	var text strings.Builder
-	err := pageTemplate.Execute(&text, struct {
-		*Letter
+	err := htmlTemplate.Execute(&text, struct {
+		*Message
 		Frame    *frame
 		Greeting string
 		Foot     []string
-	}{l, around, l.greeting(), l.foot(around)})
+	}{m, f, m.greeting(), m.footer(f)})
 	return text.String(), err
 }
 
-// plain returns the letter as plain text.
-func (l *Letter) plain(around *frame) string {
+// renderText returns the letter as plain text.
+func (m *Message) renderText(f *frame) string {
 	var text strings.Builder
-	l.write(&text)
+	m.writeContent(&text)
 	text.WriteString("\n-- \n") // mail programs show what follows in small print, and leave it out of answers
-	for _, said := range append(l.foot(around), around.Support) {
-		if said != "" {
-			fmt.Fprintln(&text, line(said))
+	for _, entry := range append(m.footer(f), f.Support) {
+		if entry != "" {
+			fmt.Fprintln(&text, singleLine(entry))
 		}
 	}
 	return text.String()
 }
 
 // String returns the letter's own text, without the frame.
-func (l *Letter) String() string {
+func (m *Message) String() string {
 	var text strings.Builder
-	l.write(&text)
+	m.writeContent(&text)
 	return text.String()
 }
 
-func (l *Letter) write(text *strings.Builder) {
-	fmt.Fprintln(text, l.greeting())
+func (m *Message) writeContent(text *strings.Builder) {
+	fmt.Fprintln(text, m.greeting())
 	paragraphs := func(all []string) {
-		for _, said := range all {
-			fmt.Fprintf(text, "\n%s\n", line(said))
+		for _, paragraph := range all {
+			fmt.Fprintf(text, "\n%s\n", singleLine(paragraph))
 		}
 	}
-	paragraphs(l.Text)
-	if l.Code != "" {
-		fmt.Fprintf(text, "\n    %s\n", line(l.Code))
+	paragraphs(m.Text)
+	if m.Code != "" {
+		fmt.Fprintf(text, "\n    %s\n", singleLine(m.Code))
 	}
-	for i, fact := range l.Facts {
+	for i, fact := range m.Facts {
 		if i == 0 {
 			fmt.Fprintln(text)
 		}
-		fmt.Fprintf(text, "%s: %s\n", line(fact.Title), line(fact.Text))
+		fmt.Fprintf(text, "%s: %s\n", singleLine(fact.Title), singleLine(fact.Text))
 	}
-	if l.Button.URL != "" {
-		fmt.Fprintf(text, "\n%s:\n    %s\n", line(l.Button.Title), line(l.Button.URL))
+	if m.Button.URL != "" {
+		fmt.Fprintf(text, "\n%s:\n    %s\n", singleLine(m.Button.Title), singleLine(m.Button.URL))
 	}
-	paragraphs(l.After)
+	paragraphs(m.After)
 }
 
-func (l *Letter) greeting() string {
-	if l.Name == "" {
-		return l.Language.Text("Hello,")
+func (m *Message) greeting() string {
+	if m.Name == "" {
+		return m.Language.Text("Hello,")
 	}
-	return l.Language.Text("Hello %s,", line(l.Name))
+	return m.Language.Text("Hello %s,", singleLine(m.Name))
 }
 
-// foot says why the letter came, and from where.
-func (l *Letter) foot(around *frame) []string {
-	from := around.Name
-	if around.Region != "" {
-		from += " · " + l.Language.Text("Hosted in %s.", around.Region)
+// footer says why the letter came, and from where.
+func (m *Message) footer(f *frame) []string {
+	from := f.Name
+	if f.Region != "" {
+		from += " · " + m.Language.Text("Hosted in %s.", f.Region)
 	}
-	return []string{l.Why, from}
+	return []string{m.Why, from}
 }

@@ -6,4 +6,4 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-func TestTexts_areTranslated(t *testing.T) { uitest.Translated(t, "body.go") }
+func TestTexts_areTranslated(t *testing.T) { uitest.CheckTranslated(t, "body.go") }

@@ -18,41 +18,41 @@ import (
 )
 
 // A letter has the brand of its organization: the name as text wherever it stands, and the logo within it.
-func TestSend_brand(t *testing.T) {
+func TestSend_usesOrganizationBrand(t *testing.T) {
 	var file bytes.Buffer
 	if err := png.Encode(&file, image.NewGray(image.Rect(0, 0, 400, 100))); err != nil {
 		t.Fatal(err)
 	}
 	logo, name := file.String(), `Müller <b>"&" Söhne</b>, it@mueller.example`
-	shown := `src="data:image/png;base64,` + base64.StdEncoding.EncodeToString(file.Bytes()) + `" width="160" height="40"`
+	logoAttrs := `src="data:image/png;base64,` + base64.StdEncoding.EncodeToString(file.Bytes()) + `" width="160" height="40"`
 	for organization, c := range map[string]struct {
-		ui.Choices
+		ui.BrandSettings
 		from     string
 		has, not string
 	}{
-		"all":      {ui.Choices{Name: name, Logo: logo}, name, shown, "<b>"},
-		"name":     {ui.Choices{Name: `Big "A", <a@b.example>`}, `Big "A", <a@b.example>`, "&lt;a@b.example&gt;", "<img"},
-		"wordmark": {ui.Choices{Logo: logo}, "Acme", `alt="Acme"`, "Harbour"},
-		"drawing":  {ui.Choices{Logo: "<svg/>"}, "Acme", ">Acme</p>", "<img"},
-		"pale":     {ui.Choices{Color: "#ffcc00"}, "Domicile", "color:#000000", "<img"},
-		"":         {ui.Choices{}, "Domicile", "color:#ffffff", "<img"},
+		"all":      {ui.BrandSettings{Name: name, Logo: logo}, name, logoAttrs, "<b>"},
+		"name":     {ui.BrandSettings{Name: `Big "A", <a@b.example>`}, `Big "A", <a@b.example>`, "&lt;a@b.example&gt;", "<img"},
+		"wordmark": {ui.BrandSettings{Logo: logo}, "Acme", `alt="Acme"`, "Harbour"},
+		"drawing":  {ui.BrandSettings{Logo: "<svg/>"}, "Acme", ">Acme</p>", "<img"},
+		"pale":     {ui.BrandSettings{Color: "#ffcc00"}, "Domicile", "color:#000000", "<img"},
+		"":         {ui.BrandSettings{}, "Domicile", "color:#ffffff", "<img"},
 	} {
-		region, err := ui.NewBrand(ui.Choices{Name: "Harbour", Logo: logo})
+		region, err := ui.NewBrand(ui.BrandSettings{Name: "Harbour", Logo: logo})
 		if err != nil {
 			t.Fatal(err)
 		}
-		sink, l := new(mailtest.Sink), letter()
+		sink, l := new(mailtest.Sink), testMessage()
 		l.Organization, l.Button = directory.OrganizationID(organization), mail.Button{Title: "Go", URL: "https://us.example.com/"}
 		s := newSender(t, mail.Config{Server: serve(t, sink.Server(), false), Security: mail.None, Brand: func(_ context.Context, id string) *ui.Brand {
 			if id != organization {
 				t.Errorf("the brand of %q is asked for, not of %q", id, organization)
 			}
-			return region.For(id, "Acme", c.Choices)
+			return region.ForOrganization(id, "Acme", c.BrandSettings)
 		}})
 		if err := s.Send(t.Context(), l); err != nil {
 			t.Fatal(err)
 		}
-		got := sink.Letters()[0]
+		got := sink.Messages()[0]
 		if from, err := got.Header.AddressList("From"); err != nil || len(from) != 1 || *from[0] != (netmail.Address{Name: c.from, Address: "no-reply@us.example.com"}) {
 			t.Errorf("%s: from %v: %v", organization, from, err)
 		}

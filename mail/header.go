@@ -14,8 +14,8 @@ const (
 	wordBytes = 39
 )
 
-// fold returns a header field, on as many lines as it needs. Its value holds no line ends.
-func fold(name, value string) string {
+// foldHeader returns a header field, on as many lines as it needs. Its value holds no line ends.
+func foldHeader(name, value string) string {
 	var field strings.Builder
 	words := strings.Split(value, " ")
 	line := name + ": " + words[0]
@@ -67,5 +67,5 @@ func encodeAddress(a *mail.Address) string {
 	if isPlain(a.Name) {
 		return a.String()
 	}
-	return encodeText(clean(a.Name, len(a.Name))) + " " + (&mail.Address{Address: a.Address}).String()
+	return encodeText(sanitizeLine(a.Name, len(a.Name))) + " " + (&mail.Address{Address: a.Address}).String()
 }

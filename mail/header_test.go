@@ -14,7 +14,7 @@ import (
 // readHeaders composes a letter and returns its headers as its receiver reads them. Each line is within the bounds.
 func readHeaders(t *testing.T, name, subject string) (readName, readSubject string) {
 	t.Helper()
-	l := Letter{ID: "a", To: "a@b.example", Subject: subject, Language: ui.New().Languages()[0], Text: []string{"x"}}
+	l := Message{ID: "a", To: "a@b.example", Subject: subject, Language: ui.New().Languages()[0], Text: []string{"x"}}
 	message, err := l.compose(&mail.Address{Name: name, Address: "no-reply@us.example.com"}, l.To, time.Now(), &frame{Brand: ui.Domicile})
 	if err != nil {
 		t.Fatal(err)
@@ -47,7 +47,7 @@ func readHeaders(t *testing.T, name, subject string) (readName, readSubject stri
 }
 
 // Whatever an organization is called, the headers are folded and read as they were meant.
-func TestLetter_headersAreFolded(t *testing.T) {
+func TestMessage_headersAreFolded(t *testing.T) {
 	for name, text := range map[string]string{
 		"short":              "Acme",
 		"Japanese":           "Break-glass access to " + strings.Repeat("株式会社", 30) + " was used",
@@ -73,7 +73,7 @@ func FuzzLetter_headers(f *testing.F) {
 	f.Add("  a  " + strings.Repeat("b ", 100) + strings.Repeat("c", 100))
 	f.Fuzz(func(t *testing.T, text string) {
 		_, got := readHeaders(t, "Domicile", text)
-		if want := strings.TrimSpace(clean(text, maxSubject)); got != want {
+		if want := strings.TrimSpace(sanitizeLine(text, maxSubject)); got != want {
 			t.Errorf("read %q, want %q", got, want)
 		}
 	})

@@ -12,9 +12,9 @@ import (
 	"domicile/internal/ui"
 )
 
-// Letter is one mail to one person. It is sent as text and as HTML; both have its parts in order, and omit empty ones. Each text may be
+// Message is one mail to one person. It is sent as text and as HTML; both have its parts in order, and omit empty ones. Each text may be
 // untrusted, such as a name that a user chose: it always stays on one line.
-type Letter struct {
+type Message struct {
 	// ID becomes the left side of the Message-ID. A letter that is sent again has the ID that it had, so that mail programs
 	// show it once. Letters, digits, '.' and '-' only.
 	ID       string
@@ -43,46 +43,46 @@ type Button struct{ Title, URL string }
 const maxSubject = 400
 
 // compose returns the message in the form of RFC 5322. to is checked by the caller.
-func (l *Letter) compose(from *mail.Address, to string, at time.Time, around *frame) ([]byte, error) {
-	if l.ID == "" || strings.Trim(l.ID, idCharacters) != "" {
-		return nil, fmt.Errorf("%q cannot be part of a Message-ID", l.ID)
+func (m *Message) compose(from *mail.Address, to string, date time.Time, f *frame) ([]byte, error) {
+	if m.ID == "" || strings.Trim(m.ID, idCharacters) != "" {
+		return nil, fmt.Errorf("%q cannot be part of a Message-ID", m.ID)
 	}
 	var message bytes.Buffer
 	for _, field := range [][2]string{
 		{"From", encodeAddress(from)},
 		{"To", encodeAddress(&mail.Address{Address: to})},
-		{"Subject", encodeText(strings.TrimSpace(clean(l.Subject, maxSubject)))},
-		{"Date", at.Format(time.RFC1123Z)},
-		{"Message-ID", "<" + l.ID + "@" + domainOf(from.Address) + ">"},
+		{"Subject", encodeText(strings.TrimSpace(sanitizeLine(m.Subject, maxSubject)))},
+		{"Date", date.Format(time.RFC1123Z)},
+		{"Message-ID", "<" + m.ID + "@" + domainOf(from.Address) + ">"},
 		{"Auto-Submitted", "auto-generated"}, // RFC 3834: suppresses out-of-office replies
 		{"MIME-Version", "1.0"},
 		{"Content-Type", `multipart/alternative; boundary="` + boundary + `"`},
 	} {
-		message.WriteString(fold(field[0], field[1]))
+		message.WriteString(foldHeader(field[0], field[1]))
 	}
 	message.WriteString("\r\n")
-	html, err := l.html(around)
+	html, err := m.renderHTML(f)
 	if err != nil {
 		return nil, err
 	}
 	html = textPart("text/html", html)
-	if logo := around.Picture(); logo != nil {
+	if logo := f.Picture(); logo != nil {
 		html = withLogo(html, logo)
 	}
-	message.WriteString(together(boundary, textPart("text/plain", l.plain(around)), html)) // the best is last (RFC 2046 §5.1.4)
+	message.WriteString(joinParts(boundary, textPart("text/plain", m.renderText(f)), html)) // the best is last (RFC 2046 §5.1.4)
 	return message.Bytes(), nil
 }
 
 const idCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-"
 
-// clean returns at most n characters of a text on one line.
-func clean(text string, n int) string {
+// sanitizeLine returns at most n characters of a text on one line.
+func sanitizeLine(text string, n int) string {
 	var line strings.Builder
 	for _, c := range text { // what is not UTF-8 comes as U+FFFD
 		if n--; n < 0 {
 			break
 		}
-		if unicode.IsControl(c) || c == '\u2028' || c == '\u2029' || turns(c) {
+		if unicode.IsControl(c) || c == '\u2028' || c == '\u2029' || isBidiControl(c) {
 			c = ' '
 		}
 		line.WriteRune(c)
@@ -90,8 +90,10 @@ func clean(text string, n int) string {
 	return line.String()
 }
 
-// turns reports whether a character changes the direction of the following text: a name must not reverse our text around it.
-func turns(c rune) bool { return c >= '\u202a' && c <= '\u202e' || c >= '\u2066' && c <= '\u2069' }
+// isBidiControl reports whether a character changes the direction of the following text: a name must not reverse our text around it.
+func isBidiControl(c rune) bool {
+	return c >= '\u202a' && c <= '\u202e' || c >= '\u2066' && c <= '\u2069'
+}
 
 // maxAddress is above what SMTP has to carry: 64 octets before the @ and 255 after it (RFC 5321 §4.5.3.1).
 const maxAddress = 320
@@ -99,14 +101,14 @@ const maxAddress = 320
 // ParseAddress reads one bare address that is safe in an SMTP command: no name, no white space, no brackets.
 func ParseAddress(address string) (string, error) {
 	parsed, err := mail.ParseAddress(address)
-	if err != nil || parsed.Address != address || len(address) > maxAddress || strings.ContainsFunc(address, unsafe) ||
+	if err != nil || parsed.Address != address || len(address) > maxAddress || strings.ContainsFunc(address, isUnsafeInAddress) ||
 		domainOf(address) == "" {
 		return "", fmt.Errorf("this is not a plain mail address")
 	}
 	return address, nil
 }
 
-func unsafe(c rune) bool {
+func isUnsafeInAddress(c rune) bool {
 	return unicode.IsControl(c) || unicode.IsSpace(c) || c == '<' || c == '>' || c == unicode.ReplacementChar
 }
 

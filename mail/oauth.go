@@ -30,8 +30,8 @@ type OAuth struct {
 // renewBefore is how long before its end a token is replaced.
 const renewBefore = 5 * time.Minute
 
-// get returns a token that is not about to expire.
-func (o *OAuth) get(ctx context.Context, now time.Time) (string, error) {
+// accessToken returns a token that is not about to expire.
+func (o *OAuth) accessToken(ctx context.Context, now time.Time) (string, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.token != nil && (o.token.Expiry.IsZero() || now.Add(renewBefore).Before(o.token.Expiry)) {
@@ -42,8 +42,8 @@ func (o *OAuth) get(ctx context.Context, now time.Time) (string, error) {
 		credentials.Scopes = []string{o.Scope}
 	}
 	token, err := credentials.Token(context.WithValue(ctx, oauth2.HTTPClient, o.HTTP))
-	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refused.Response != nil { // its text contains the response
-		return "", fmt.Errorf("get a token for the mail server: the answer was %d %q", refused.Response.StatusCode, refused.ErrorCode)
+	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok && tokenErr.Response != nil { // its text contains the response
+		return "", fmt.Errorf("get a token for the mail server: the answer was %d %q", tokenErr.Response.StatusCode, tokenErr.ErrorCode)
 	} else if err != nil {
 		return "", fmt.Errorf("get a token for the mail server: %w", err)
 	}
@@ -52,7 +52,7 @@ func (o *OAuth) get(ctx context.Context, now time.Time) (string, error) {
 }
 
 func (o *OAuth) authenticate(ctx context.Context, client *smtp.Client, username string, now time.Time) error {
-	token, err := o.get(ctx, now)
+	token, err := o.accessToken(ctx, now)
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (o *OAuth) authenticate(ctx context.Context, client *smtp.Client, username 
 		o.mu.Lock()
 		o.token = nil // it may have been revoked
 		o.mu.Unlock()
-		return trouble("authenticate at the mail server", err)
+		return serverError("authenticate at the mail server", err)
 	}
 	return nil
 }

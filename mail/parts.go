@@ -20,13 +20,13 @@ const (
 // logoID is what the HTML of a letter calls its logo (RFC 2392).
 const logoID = "logo@brand.invalid"
 
-// together returns parts as the body of a message or of another part (RFC 2046 §5.1.1).
-func together(boundary string, parts ...string) string {
+// joinParts returns parts as the body of a message or of another part (RFC 2046 §5.1.1).
+func joinParts(boundary string, parts ...string) string {
 	return "--" + boundary + "\r\n" + strings.Join(parts, "\r\n--"+boundary+"\r\n") + "\r\n--" + boundary + "--\r\n"
 }
 
-func textPart(kind, text string) string {
-	part := bytes.NewBufferString("Content-Transfer-Encoding: quoted-printable\r\nContent-Type: " + kind + "; charset=utf-8\r\n\r\n")
+func textPart(mediaType, text string) string {
+	part := bytes.NewBufferString("Content-Transfer-Encoding: quoted-printable\r\nContent-Type: " + mediaType + "; charset=utf-8\r\n\r\n")
 	body := quotedprintable.NewWriter(part)
 	_, _ = body.Write([]byte(strings.ReplaceAll(text, "\n", "\r\n"))) // memory does not fail
 	_ = body.Close()
@@ -42,5 +42,5 @@ func withLogo(html string, logo *ui.Logo) string {
 		part.WriteString("\r\n")
 		part.Write(line)
 	}
-	return `Content-Type: multipart/related; type="text/html"; boundary="` + relatedBoundary + "\"\r\n\r\n" + together(relatedBoundary, html, part.String())
+	return `Content-Type: multipart/related; type="text/html"; boundary="` + relatedBoundary + "\"\r\n\r\n" + joinParts(relatedBoundary, html, part.String())
 }

@@ -14,34 +14,34 @@ import (
 	"domicile/internal/ui"
 )
 
-// tardy is a mail server at the other end of a pipe that takes its time for each answer; the message is the last to be answered.
-func tardy(conn net.Conn, delays map[string]time.Duration) {
+// serveSlowly is a mail server at the other end of a pipe that takes its time for each answer; the message is the last to be answered.
+func serveSlowly(conn net.Conn, delays map[string]time.Duration) {
 	defer conn.Close()
 	lines := bufio.NewScanner(conn)
-	answer := func(step, text string) {
+	reply := func(step, text string) {
 		time.Sleep(delays[step])
 		fmt.Fprint(conn, text)
 	}
-	answer("greeting", "220 hello\r\n")
+	reply("greeting", "220 hello\r\n")
 	for lines.Scan() {
 		step, _, _ := strings.Cut(lines.Text(), " ")
 		switch step {
 		case "DATA":
-			answer(step, "354 go on\r\n")
+			reply(step, "354 go on\r\n")
 			for lines.Scan() && lines.Text() != "." {
 			}
-			answer("message", "250 taken\r\n")
+			reply("message", "250 taken\r\n")
 		case "QUIT":
-			answer(step, "221 goodbye\r\n")
+			reply(step, "221 goodbye\r\n")
 			return
 		default:
-			answer(step, "250 well\r\n")
+			reply(step, "250 well\r\n")
 		}
 	}
 }
 
 // A mail server has as long as RFC 5321 §4.5.3.2 gives it, at each step, and no longer than somewhat more.
-func TestSend_patience(t *testing.T) {
+func TestSend_followsRFCTimeouts(t *testing.T) {
 	for name, tc := range map[string]struct {
 		delays map[string]time.Duration
 		want   error
@@ -50,7 +50,7 @@ func TestSend_patience(t *testing.T) {
 			"greeting": 4 * time.Minute, "EHLO": 4 * time.Minute, "MAIL": 4 * time.Minute, "RCPT": 4 * time.Minute,
 			"DATA": 110 * time.Second, "message": 10 * time.Minute,
 		}, nil},
-		"never done with the message": {map[string]time.Duration{"message": time.Hour}, ErrUnanswered},
+		"never done with the message": {map[string]time.Duration{"message": time.Hour}, ErrUnconfirmed},
 		"silent after the answer":     {map[string]time.Duration{"QUIT": time.Hour}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -61,11 +61,11 @@ func TestSend_patience(t *testing.T) {
 				}
 				s.dial = func(context.Context, string, string) (net.Conn, error) {
 					ours, theirs := net.Pipe()
-					go tardy(theirs, tc.delays)
+					go serveSlowly(theirs, tc.delays)
 					return ours, nil
 				}
 				began := time.Now()
-				err = s.Send(t.Context(), Letter{ID: "1", To: "rosa@acme.example", Language: ui.New().Languages()[0], Subject: "s", Text: []string{"t"}})
+				err = s.Send(t.Context(), Message{ID: "1", To: "rosa@acme.example", Language: ui.New().Languages()[0], Subject: "s", Text: []string{"t"}})
 				if !errors.Is(err, tc.want) {
 					t.Errorf("after %v: %v, want %v", time.Since(began), err, tc.want)
 				}

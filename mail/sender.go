@@ -48,16 +48,16 @@ type Config struct {
 	Brand func(ctx context.Context, organization string) *ui.Brand
 }
 
-// Connections bounds how many connections a Sender has at one time. Mail servers allow a client few: Microsoft 365, for one, three.
-const Connections = 2
+// MaxConnections bounds how many connections a Sender has at one time. Mail servers allow a client few: Microsoft 365, for one, three.
+const MaxConnections = 2
 
 // Timeouts for the steps that the SMTP client's defaults do not cover; those are five minutes for a response, and twelve for the
 // response to the whole message (RFC 5321 §4.5.3.2). A shorter timeout would send accepted mails twice.
 const (
-	dialPatience     = 30 * time.Second
-	greetPatience    = 5 * time.Minute
-	messagePatience  = 3 * time.Minute // for it to take what is sent
-	farewellPatience = 5 * time.Second
+	dialTimeout     = 30 * time.Second
+	greetingTimeout = 5 * time.Minute
+	dataTimeout     = 3 * time.Minute // for it to take what is sent
+	quitTimeout     = 5 * time.Second
 )
 
 // Sender hands letters to the mail server, each over a connection of its own. It is safe for concurrent use.
@@ -91,16 +91,16 @@ func New(config Config) (*Sender, error) {
 	if config.Brand == nil {
 		config.Brand = func(context.Context, string) *ui.Brand { return ui.Domicile }
 	}
-	dialer := net.Dialer{Timeout: dialPatience}
-	return &Sender{config: config, host: host, from: from, slots: make(chan struct{}, Connections), dial: dialer.DialContext}, nil
+	dialer := net.Dialer{Timeout: dialTimeout}
+	return &Sender{config: config, host: host, from: from, slots: make(chan struct{}, MaxConnections), dial: dialer.DialContext}, nil
 }
 
 // Send sends one letter. It waits for a free connection, and then for the mail server, which may take many minutes; ctx limits both.
 // errors.go describes its errors. They contain only the codes of the server's responses.
-func (s *Sender) Send(ctx context.Context, l Letter) error {
-	to, err := ParseAddress(l.To)
+func (s *Sender) Send(ctx context.Context, m Message) error {
+	to, err := ParseAddress(m.To)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrRefused, err)
+		return fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 	select {
 	case s.slots <- struct{}{}:
@@ -108,14 +108,14 @@ func (s *Sender) Send(ctx context.Context, l Letter) error {
 	case <-ctx.Done():
 		return fmt.Errorf("wait for a connection to the mail server: %w", ctx.Err())
 	}
-	around := &frame{s.config.Brand(ctx, string(l.Organization)), s.config.Region}
-	from := &mail.Address{Name: cmp.Or(s.from.Name, around.Name), Address: s.from.Address}
-	if around.Own {
-		from.Name = line(around.Name)
+	f := &frame{s.config.Brand(ctx, string(m.Organization)), s.config.Region}
+	from := &mail.Address{Name: cmp.Or(s.from.Name, f.Name), Address: s.from.Address}
+	if f.Own {
+		from.Name = singleLine(f.Name)
 	}
-	message, err := l.compose(from, to, s.config.Now(), around)
+	message, err := m.compose(from, to, s.config.Now(), f)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrRefused, err)
+		return fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 	err = s.deliver(ctx, to, message)
 	if err != nil && ctx.Err() != nil {
@@ -125,7 +125,7 @@ func (s *Sender) Send(ctx context.Context, l Letter) error {
 }
 
 func (s *Sender) deliver(ctx context.Context, to string, message []byte) error {
-	conn, err := s.dial(egress.Counting(ctx, egress.ToMail, s.config.Server), "tcp", s.config.Server)
+	conn, err := s.dial(egress.WithCounting(ctx, egress.ToMail, s.config.Server), "tcp", s.config.Server)
 	if err != nil {
 		return fmt.Errorf("reach the mail server: %w", err)
 	}
@@ -141,25 +141,25 @@ func (s *Sender) deliver(ctx context.Context, to string, message []byte) error {
 	if err := s.submit(client, conn, to, message); err != nil {
 		return err
 	}
-	client.CommandTimeout = farewellPatience
+	client.CommandTimeout = quitTimeout
 	_ = client.Quit() // the letter is already accepted
 	return nil
 }
 
 // greet sets up the secure connection. If a step hangs, the end of ctx closes conn.
 func (s *Sender) greet(ctx context.Context, conn net.Conn) (*smtp.Client, error) {
-	settings := &tls.Config{ServerName: s.host, MinVersion: tls.VersionTLS12, RootCAs: s.config.RootCAs}
+	tlsConfig := &tls.Config{ServerName: s.host, MinVersion: tls.VersionTLS12, RootCAs: s.config.RootCAs}
 	var client *smtp.Client
 	switch s.config.Security {
 	case StartTLS:
-		secure, err := startTLS(conn, domainOf(s.from.Address), settings)
+		secure, err := startTLS(conn, domainOf(s.from.Address), tlsConfig)
 		if err != nil {
-			return nil, trouble("start TLS with the mail server", err)
+			return nil, serverError("start TLS with the mail server", err)
 		}
 		client = smtp.NewClient(secure)
 	case Implicit:
-		secure := tls.Client(conn, settings)
-		_ = conn.SetDeadline(time.Now().Add(greetPatience)) // the client sets others from here on
+		secure := tls.Client(conn, tlsConfig)
+		_ = conn.SetDeadline(time.Now().Add(greetingTimeout)) // the client sets others from here on
 		if err := secure.HandshakeContext(ctx); err != nil {
 			return nil, fmt.Errorf("start TLS with the mail server: %w", err)
 		}
@@ -168,7 +168,7 @@ func (s *Sender) greet(ctx context.Context, conn net.Conn) (*smtp.Client, error)
 		client = smtp.NewClient(conn)
 	}
 	if err := client.Hello(domainOf(s.from.Address)); err != nil {
-		return nil, trouble("greet the mail server", err)
+		return nil, serverError("greet the mail server", err)
 	}
 	return client, nil
 }
@@ -185,7 +185,7 @@ func (s *Sender) authenticate(ctx context.Context, client *smtp.Client) error {
 		mechanism = sasl.NewLoginClient(s.config.Username, s.config.Password.Reveal())
 	}
 	if err := client.Auth(mechanism); err != nil {
-		return trouble("authenticate at the mail server", err)
+		return serverError("authenticate at the mail server", err)
 	}
 	return nil
 }
@@ -193,26 +193,26 @@ func (s *Sender) authenticate(ctx context.Context, client *smtp.Client) error {
 // submit is one mail transaction (RFC 5321 §3.3).
 func (s *Sender) submit(client *smtp.Client, conn net.Conn, to string, message []byte) error {
 	options := &smtp.MailOptions{Size: int64(len(message)), UTF8: !isASCII(to)}
-	if known, _ := client.Extension("SMTPUTF8"); options.UTF8 && !known {
-		return fmt.Errorf("%w: the mail server takes ASCII addresses only", ErrRefused)
+	if supported, _ := client.Extension("SMTPUTF8"); options.UTF8 && !supported {
+		return fmt.Errorf("%w: the mail server takes ASCII addresses only", ErrRejected)
 	}
 	if err := client.Mail(s.from.Address, options); err != nil {
-		return senderVerdict(err)
+		return classifyMailFromError(err)
 	}
 	if err := client.Rcpt(to, nil); err != nil {
-		return verdict("name the recipient", err)
+		return classifyError("name the recipient", err)
 	}
 	body, err := client.Data()
 	if err != nil {
-		return verdict("hand over the letter", err)
+		return classifyError("hand over the letter", err)
 	}
-	_ = conn.SetDeadline(time.Now().Add(messagePatience)) // until the client waits for the answer
+	_ = conn.SetDeadline(time.Now().Add(dataTimeout)) // until the client waits for the answer
 	if _, err := body.Write(message); err != nil {
-		return trouble("hand over the letter", err)
+		return serverError("hand over the letter", err)
 	}
 	err = body.Close()
-	if _, answered := errors.AsType[*smtp.SMTPError](err); err != nil && !answered {
-		return fmt.Errorf("%w: %w", ErrUnanswered, err)
+	if _, responded := errors.AsType[*smtp.SMTPError](err); err != nil && !responded {
+		return fmt.Errorf("%w: %w", ErrUnconfirmed, err)
 	}
-	return verdict("hand over the letter", err)
+	return classifyError("hand over the letter", err)
 }

@@ -29,15 +29,15 @@ const sender = "Domicile <no-reply@us.example.com>"
 
 var noon = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 
-func letter() mail.Letter {
-	return mail.Letter{
+func testMessage() mail.Message {
+	return mail.Message{
 		ID: "sync-failures.1", To: "rosa@acme.example", Language: ui.New().Languages()[0], Subject: "A subject", Name: "Rosa Lind",
 		Text: []string{"One line.", "Another."}, Why: "You own it.",
 	}
 }
 
-// certified returns a certificate for example.com and 127.0.0.1, and the pool that trusts it.
-func certified() (*tls.Config, *x509.CertPool) {
+// newTLSConfig returns a certificate for example.com and 127.0.0.1, and the pool that trusts it.
+func newTLSConfig() (*tls.Config, *x509.CertPool) {
 	server := httptest.NewUnstartedServer(nil)
 	server.StartTLS()
 	defer server.Close()
@@ -73,23 +73,23 @@ func newSender(t *testing.T, config mail.Config) *mail.Sender {
 	return s
 }
 
-func TestSend_arrivesUnderEachProtection(t *testing.T) {
-	settings, pool := certified()
-	for _, way := range []mail.Security{mail.StartTLS, mail.Implicit, mail.None} {
-		t.Run(string(way), func(t *testing.T) {
+func TestSend_deliversInEachSecurityMode(t *testing.T) {
+	settings, pool := newTLSConfig()
+	for _, mode := range []mail.Security{mail.StartTLS, mail.Implicit, mail.None} {
+		t.Run(string(mode), func(t *testing.T) {
 			sink := &mailtest.Sink{}
-			config := mail.Config{Security: way, RootCAs: pool}
-			if way != mail.None {
+			config := mail.Config{Security: mode, RootCAs: pool}
+			if mode != mail.None {
 				sink.Login = func(username, password string) bool { return username == "domicile" && password == "s3cret" }
 				config.Username, config.Password = "domicile", seal.NewSecret("s3cret")
 			}
 			server := sink.Server()
 			server.TLSConfig = settings
-			config.Server = serve(t, server, way == mail.Implicit)
-			if err := newSender(t, config).Send(t.Context(), letter()); err != nil {
+			config.Server = serve(t, server, mode == mail.Implicit)
+			if err := newSender(t, config).Send(t.Context(), testMessage()); err != nil {
 				t.Fatal(err)
 			}
-			letters := sink.Letters()
+			letters := sink.Messages()
 			if len(letters) != 1 {
 				t.Fatalf("%d letters came", len(letters))
 			}
@@ -112,18 +112,18 @@ func TestSend_arrivesUnderEachProtection(t *testing.T) {
 }
 
 // Whatever a letter holds, it stays one letter to one person with the headers that it has, and each text stays a text on one line.
-func TestSend_nothingBreaksOut(t *testing.T) {
+func TestSend_preventsInjection(t *testing.T) {
 	sink := &mailtest.Sink{}
 	s := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)})
 	const name = "Eve\r\n.\r\n--=_part\r\nContent-Type: text/html\r\n\r\n<script>alert(1)</script><a href=\"https://evil.example\">\u202e\xff & Sons"
-	nasty := letter()
+	nasty := testMessage()
 	nasty.Subject = "hello\r\nBcc: mallory@evil.example\r\n\r\nbody\x00 é \u2028"
 	nasty.Name, nasty.Text, nasty.Code, nasty.After, nasty.Why = name, []string{name, strings.Repeat("long ", 1000)}, name, []string{name}, name
 	nasty.Facts, nasty.Button = []mail.Fact{{Title: name, Text: name}}, mail.Button{Title: name, URL: "javascript:alert(1)"}
 	if err := s.Send(t.Context(), nasty); err != nil {
 		t.Fatal(err)
 	}
-	letters := sink.Letters()
+	letters := sink.Messages()
 	if len(letters) != 1 || len(letters[0].To) != 1 {
 		t.Fatalf("came %+v", letters)
 	}
@@ -131,48 +131,48 @@ func TestSend_nothingBreaksOut(t *testing.T) {
 	if l.Header.Get("Bcc") != "" || len(l.Header) != 8 || !strings.HasPrefix(l.Subject, "hello  Bcc: mallory@evil.example") {
 		t.Errorf("headers are %v, the subject %q", l.Header, l.Subject)
 	}
-	const tame = "Eve  .  --=_part  Content-Type: text/html    <script>alert(1)</script><a href=\"https://evil.example\"> \ufffd & Sons"
-	if n := strings.Count(l.Body, tame); n != 8 || strings.Contains(l.Body, "\r") {
+	const sanitized = "Eve  .  --=_part  Content-Type: text/html    <script>alert(1)</script><a href=\"https://evil.example\"> \ufffd & Sons"
+	if n := strings.Count(l.Body, sanitized); n != 8 || strings.Contains(l.Body, "\r") {
 		t.Errorf("the text has the name %d times:\n%q", n, l.Body)
 	}
-	if n := strings.Count(l.HTML, html.EscapeString(tame)); n != 8 {
+	if n := strings.Count(l.HTML, html.EscapeString(sanitized)); n != 8 {
 		t.Errorf("the HTML has the name %d times:\n%s", n, l.HTML)
 	}
-	for _, never := range []string{"<script", "javascript:", `<a href="https://evil`, "\u202e"} {
-		if strings.Contains(l.HTML, never) {
-			t.Errorf("the HTML has %q:\n%s", never, l.HTML)
+	for _, forbidden := range []string{"<script", "javascript:", `<a href="https://evil`, "\u202e"} {
+		if strings.Contains(l.HTML, forbidden) {
+			t.Errorf("the HTML has %q:\n%s", forbidden, l.HTML)
 		}
 	}
 }
 
-func TestSend_refusesWhatIsNoAddress(t *testing.T) {
+func TestSend_rejectsInvalidAddresses(t *testing.T) {
 	s := newSender(t, mail.Config{Security: mail.None, Server: "127.0.0.1:1"}) // nobody is asked
 	for _, to := range []string{
 		"", "rosa", "rosa@", "@acme.example", "a@b.example, c@d.example", "Rosa <rosa@acme.example>", "rosa@acme.example\r\nDATA",
 		"<rosa@acme.example>", "rosa @acme.example", "rosa@acme.example>", "\"a\r\nb\"@acme.example", "rosa@acme.example ",
 	} {
-		l := letter()
+		l := testMessage()
 		l.To = to
-		if err := s.Send(t.Context(), l); !errors.Is(err, mail.ErrRefused) {
+		if err := s.Send(t.Context(), l); !errors.Is(err, mail.ErrRejected) {
 			t.Errorf("%q: %v", to, err)
 		}
 	}
-	l := letter()
+	l := testMessage()
 	l.ID = "a>\r\nBcc: x"
-	if err := s.Send(t.Context(), l); !errors.Is(err, mail.ErrRefused) {
+	if err := s.Send(t.Context(), l); !errors.Is(err, mail.ErrRejected) {
 		t.Errorf("a bad id: %v", err)
 	}
 }
 
-func TestSend_failuresAreTold(t *testing.T) {
-	settings, pool := certified()
-	answer := func(code int) func(string) *smtp.SMTPError {
+func TestSend_reportsFailuresWithoutPersonalData(t *testing.T) {
+	settings, pool := newTLSConfig()
+	replyWith := func(code int) func(string) *smtp.SMTPError {
 		return func(to string) *smtp.SMTPError {
 			return &smtp.SMTPError{Code: code, EnhancedCode: smtp.EnhancedCode{code / 100, 1, 1}, Message: "no " + to}
 		}
 	}
 	plain := func(refuse func(string) *smtp.SMTPError) string {
-		return serve(t, (&mailtest.Sink{Refuse: refuse}).Server(), false)
+		return serve(t, (&mailtest.Sink{Reject: refuse}).Server(), false)
 	}
 	locked := (&mailtest.Sink{Login: func(string, string) bool { return false }}).Server()
 	locked.TLSConfig = settings
@@ -181,14 +181,14 @@ func TestSend_failuresAreTold(t *testing.T) {
 	ascii := (&mailtest.Sink{}).Server()
 	ascii.EnableSMTPUTF8 = false
 	for name, tc := range map[string]struct {
-		config  mail.Config
-		to      string
-		refused bool
-		want    string
+		config   mail.Config
+		to       string
+		rejected bool
+		want     string
 	}{
-		"unknown person":    {mail.Config{Security: mail.None, Server: plain(answer(550))}, "", true, "550 5.1.1"},
-		"come back later":   {mail.Config{Security: mail.None, Server: plain(answer(450))}, "", false, "450 4.1.1"},
-		"nobody listens":    {mail.Config{Security: mail.None, Server: closed(t)}, "", false, "reach the mail server"},
+		"unknown person":    {mail.Config{Security: mail.None, Server: plain(replyWith(550))}, "", true, "550 5.1.1"},
+		"come back later":   {mail.Config{Security: mail.None, Server: plain(replyWith(450))}, "", false, "450 4.1.1"},
+		"nobody listens":    {mail.Config{Security: mail.None, Server: closedAddress(t)}, "", false, "reach the mail server"},
 		"no STARTTLS":       {mail.Config{Security: mail.StartTLS, Server: plain(nil)}, "", false, "STARTTLS"},
 		"unknown authority": {mail.Config{Security: mail.StartTLS, Server: serve(t, unnamed, false)}, "", false, "certificate"},
 		"wrong password": {mail.Config{Security: mail.StartTLS, RootCAs: pool, Server: serve(t, locked, false), Username: "u",
@@ -196,13 +196,13 @@ func TestSend_failuresAreTold(t *testing.T) {
 		"ASCII only": {mail.Config{Security: mail.None, Server: serve(t, ascii, false)}, "rösa@acme.example", true, "ASCII"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := letter()
+			l := testMessage()
 			if tc.to != "" {
 				l.To = tc.to
 			}
 			err := newSender(t, tc.config).Send(t.Context(), l)
-			if err == nil || errors.Is(err, mail.ErrRefused) != tc.refused || !strings.Contains(err.Error(), tc.want) {
-				t.Errorf("error is %v, want %q, refused %t", err, tc.want, tc.refused)
+			if err == nil || errors.Is(err, mail.ErrRejected) != tc.rejected || !strings.Contains(err.Error(), tc.want) {
+				t.Errorf("error is %v, want %q, refused %t", err, tc.want, tc.rejected)
 			}
 			if err != nil && (strings.Contains(err.Error(), "rosa") || strings.Contains(err.Error(), "p4ssword")) {
 				t.Errorf("the error names a person or a secret: %v", err)
@@ -211,8 +211,8 @@ func TestSend_failuresAreTold(t *testing.T) {
 	}
 }
 
-// closed returns an address where nobody listens.
-func closed(t *testing.T) string {
+// closedAddress returns an address where nobody listens.
+func closedAddress(t *testing.T) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -223,9 +223,9 @@ func closed(t *testing.T) string {
 }
 
 // A server that falls silent, at whichever step, holds nobody: the sender goes when its context ends.
-func TestSend_silentServer(t *testing.T) {
-	answers := []string{"220 hello\r\n", "250 hello\r\n", "250 sender\r\n", "250 recipient\r\n", "354 go on\r\n", ""}
-	for step := range answers {
+func TestSend_returnsOnCancelIfServerHangs(t *testing.T) {
+	replies := []string{"220 hello\r\n", "250 hello\r\n", "250 sender\r\n", "250 recipient\r\n", "354 go on\r\n", ""}
+	for step := range replies {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
@@ -239,19 +239,19 @@ func TestSend_silentServer(t *testing.T) {
 			}
 			defer conn.Close()
 			lines := bufio.NewScanner(conn)
-			for i, answer := range answers {
+			for i, reply := range replies {
 				if i == step {
 					silent.Store(true)
 					cancel()
 				} else if !silent.Load() {
-					fmt.Fprint(conn, answer)
+					fmt.Fprint(conn, reply)
 				}
 				if !lines.Scan() {
 					return
 				}
 			}
 		}()
-		err = newSender(t, mail.Config{Security: mail.None, Server: listener.Addr().String()}).Send(ctx, letter())
+		err = newSender(t, mail.Config{Security: mail.None, Server: listener.Addr().String()}).Send(ctx, testMessage())
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("silent at step %d: %v", step, err)
 		}
@@ -260,7 +260,7 @@ func TestSend_silentServer(t *testing.T) {
 	}
 }
 
-func TestNew_refuses(t *testing.T) {
+func TestNew_rejectsInvalidConfig(t *testing.T) {
 	good := mail.Config{Server: "mail.example.com:587", Security: mail.StartTLS, From: sender}
 	for name, change := range map[string]func(*mail.Config){
 		"no port":               func(c *mail.Config) { c.Server = "mail.example.com" },
@@ -288,8 +288,8 @@ func FuzzLetter(f *testing.F) {
 	f.Fuzz(func(t *testing.T, to, subject, text string) {
 		sink := &mailtest.Sink{}
 		s := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)})
-		err := s.Send(t.Context(), mail.Letter{ID: "1", To: to, Language: ui.New().Languages()[0], Subject: subject, Text: []string{text}})
-		letters := sink.Letters()
+		err := s.Send(t.Context(), mail.Message{ID: "1", To: to, Language: ui.New().Languages()[0], Subject: subject, Text: []string{text}})
+		letters := sink.Messages()
 		if err != nil && len(letters) != 0 || err == nil && (len(letters) != 1 || len(letters[0].Header) != 8 ||
 			!slices.Equal(letters[0].To, []string{to})) {
 			t.Errorf("%v, came %+v", err, letters)
@@ -298,26 +298,26 @@ func FuzzLetter(f *testing.F) {
 }
 
 // Each answer of the mail server is read as what it means: for this letter or for all, for now or for good.
-func TestSend_answersAreUnderstood(t *testing.T) {
-	kinds := []error{mail.ErrRefused, mail.ErrDenied, mail.ErrPutOff, mail.ErrUnanswered}
+func TestSend_classifiesResponses(t *testing.T) {
+	kinds := []error{mail.ErrRejected, mail.ErrDenied, mail.ErrDeferred, mail.ErrUnconfirmed}
 	for _, tc := range []struct {
 		code     int
 		enhanced smtp.EnhancedCode
 		want     error // nil: the mail server is in trouble, and that passes
 	}{
-		{450, smtp.EnhancedCode{4, 2, 0}, mail.ErrPutOff}, // greylisting
-		{451, smtp.EnhancedCode{4, 7, 1}, mail.ErrPutOff}, // the same of others
-		{452, smtp.EnhancedCode{4, 2, 2}, mail.ErrPutOff}, // a full mailbox
-		{452, smtp.EnhancedCode{4, 3, 1}, nil},            // a full disk
-		{432, smtp.EnhancedCode{4, 3, 2}, nil},            // too many connections
-		{421, smtp.EnhancedCode{4, 7, 0}, nil},            // it closes
-		{530, smtp.EnhancedCode{5, 7, 0}, mail.ErrDenied}, // it wants a password
-		{550, smtp.EnhancedCode{5, 1, 1}, mail.ErrRefused},
+		{450, smtp.EnhancedCode{4, 2, 0}, mail.ErrDeferred}, // greylisting
+		{451, smtp.EnhancedCode{4, 7, 1}, mail.ErrDeferred}, // the same of others
+		{452, smtp.EnhancedCode{4, 2, 2}, mail.ErrDeferred}, // a full mailbox
+		{452, smtp.EnhancedCode{4, 3, 1}, nil},              // a full disk
+		{432, smtp.EnhancedCode{4, 3, 2}, nil},              // too many connections
+		{421, smtp.EnhancedCode{4, 7, 0}, nil},              // it closes
+		{530, smtp.EnhancedCode{5, 7, 0}, mail.ErrDenied},   // it wants a password
+		{550, smtp.EnhancedCode{5, 1, 1}, mail.ErrRejected},
 	} {
-		sink := &mailtest.Sink{Refuse: func(string) *smtp.SMTPError {
+		sink := &mailtest.Sink{Reject: func(string) *smtp.SMTPError {
 			return &smtp.SMTPError{Code: tc.code, EnhancedCode: tc.enhanced, Message: "no"}
 		}}
-		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(), letter())
+		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(), testMessage())
 		if err == nil {
 			t.Errorf("%d: taken", tc.code)
 		}
@@ -330,26 +330,26 @@ func TestSend_answersAreUnderstood(t *testing.T) {
 }
 
 // However many letters come at once, the mail server meets few connections, and gets all letters.
-func TestSend_fewConnections(t *testing.T) {
-	const letters = 20
-	var open, most atomic.Int64
-	sink := &mailtest.Sink{Refuse: func(string) *smtp.SMTPError {
-		most.Store(max(most.Load(), open.Add(1)))
+func TestSend_limitsConcurrentConnections(t *testing.T) {
+	const count = 20
+	var open, peak atomic.Int64
+	sink := &mailtest.Sink{Reject: func(string) *smtp.SMTPError {
+		peak.Store(max(peak.Load(), open.Add(1)))
 		time.Sleep(time.Millisecond)
 		open.Add(-1)
 		return nil
 	}}
 	s := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)})
-	var sending sync.WaitGroup
-	for range letters {
-		sending.Go(func() {
-			if err := s.Send(t.Context(), letter()); err != nil {
+	var wg sync.WaitGroup
+	for range count {
+		wg.Go(func() {
+			if err := s.Send(t.Context(), testMessage()); err != nil {
 				t.Error(err)
 			}
 		})
 	}
-	sending.Wait()
-	if n := len(sink.Letters()); n != letters || most.Load() > mail.Connections {
-		t.Errorf("%d letters came over %d connections at once", n, most.Load())
+	wg.Wait()
+	if n := len(sink.Messages()); n != count || peak.Load() > mail.MaxConnections {
+		t.Errorf("%d letters came over %d connections at once", n, peak.Load())
 	}
 }

@@ -15,64 +15,64 @@ import (
 
 // startTLS starts in clear text and returns the TLS connection (RFC 3207). smtp.NewClientStartTLS would introduce itself as localhost until
 // then, which some servers refuse, such as Google's relay.
-func startTLS(conn net.Conn, name string, settings *tls.Config) (net.Conn, error) {
-	_ = conn.SetDeadline(time.Now().Add(greetPatience)) // the client sets others from here on
+func startTLS(conn net.Conn, name string, tlsConfig *tls.Config) (net.Conn, error) {
+	_ = conn.SetDeadline(time.Now().Add(greetingTimeout)) // the client sets others from here on
 	text := textproto.NewConn(conn)
-	ask := func(want int, format string, words ...any) (string, error) {
+	exchange := func(want int, format string, args ...any) (string, error) {
 		if format != "" {
-			if err := text.PrintfLine(format, words...); err != nil {
+			if err := text.PrintfLine(format, args...); err != nil {
 				return "", err
 			}
 		}
-		_, said, err := text.ReadResponse(want)
-		return said, answerOf(err)
+		_, reply, err := text.ReadResponse(want)
+		return reply, toSMTPError(err)
 	}
-	if _, err := ask(220, ""); err != nil {
+	if _, err := exchange(220, ""); err != nil {
 		return nil, err
 	}
-	_ = conn.SetDeadline(time.Now().Add(greetPatience))
-	offers, err := ask(250, "EHLO %s", name)
+	_ = conn.SetDeadline(time.Now().Add(greetingTimeout))
+	extensions, err := exchange(250, "EHLO %s", name)
 	if err != nil {
 		return nil, err
 	}
-	_, offers, _ = strings.Cut(offers, "\n") // the first line is its name
-	if !strings.Contains("\n"+strings.ToUpper(offers)+"\n", "\nSTARTTLS\n") {
+	_, extensions, _ = strings.Cut(extensions, "\n") // the first line is its name
+	if !strings.Contains("\n"+strings.ToUpper(extensions)+"\n", "\nSTARTTLS\n") {
 		return nil, errors.New("it does not offer STARTTLS")
 	}
-	if _, err := ask(220, "STARTTLS"); err != nil {
+	if _, err := exchange(220, "STARTTLS"); err != nil {
 		return nil, err
 	}
 	if text.R.Buffered() > 0 { // injected by a man in the middle
 		return nil, errors.New("it said something before TLS began")
 	}
-	return &greeted{Conn: tls.Client(conn, settings), greeting: strings.NewReader("220 \r\n")}, nil
+	return &greetedConn{Conn: tls.Client(conn, tlsConfig), greeting: strings.NewReader("220 \r\n")}, nil
 }
 
-// greeted is a connection whose greeting was already read, for a client that still expects one.
-type greeted struct {
+// greetedConn is a connection whose greeting was already read, for a client that still expects one.
+type greetedConn struct {
 	net.Conn
 	greeting *strings.Reader
 }
 
 // Read implements net.Conn.
-func (g *greeted) Read(p []byte) (int, error) {
+func (g *greetedConn) Read(p []byte) (int, error) {
 	if n, err := g.greeting.Read(p); !errors.Is(err, io.EOF) {
 		return n, err
 	}
 	return g.Conn.Read(p)
 }
 
-// answerOf converts a refusal to the error type that the SMTP client returns.
-func answerOf(err error) error {
-	refused, ok := errors.AsType[*textproto.Error](err)
+// toSMTPError converts a refusal to the error type that the SMTP client returns.
+func toSMTPError(err error) error {
+	protoErr, ok := errors.AsType[*textproto.Error](err)
 	if !ok {
 		return err
 	}
-	answer := &smtp.SMTPError{Code: refused.Code, Message: refused.Msg}
-	if e := &answer.EnhancedCode; !strings.Contains(refused.Msg, ".") {
+	reply := &smtp.SMTPError{Code: protoErr.Code, Message: protoErr.Msg}
+	if e := &reply.EnhancedCode; !strings.Contains(protoErr.Msg, ".") {
 		*e = smtp.NoEnhancedCode
-	} else if n, _ := fmt.Sscanf(refused.Msg, "%d.%d.%d", &e[0], &e[1], &e[2]); n < len(e) {
+	} else if n, _ := fmt.Sscanf(protoErr.Msg, "%d.%d.%d", &e[0], &e[1], &e[2]); n < len(e) {
 		*e = smtp.NoEnhancedCode
 	}
-	return answer
+	return reply
 }

@@ -5,26 +5,26 @@ import "strings"
 // maxUserAgent is how much of a User-Agent header is looked at.
 const maxUserAgent = 512
 
-// mark is a text in a User-Agent header and what it stands for.
-type mark struct{ text, name string }
+// agentPattern is a text in a User-Agent header and what it stands for.
+type agentPattern struct{ substring, name string }
 
 // Many browsers claim to be others too; the first mark that is there counts.
 var (
-	browserMarks = []mark{
+	browserPatterns = []agentPattern{
 		{"Edg", "Edge"}, {"OPR/", "Opera"}, {"SamsungBrowser/", "Samsung Internet"}, {"Vivaldi/", "Vivaldi"},
 		{"FxiOS/", "Firefox"}, {"Firefox/", "Firefox"}, {"CriOS/", "Chrome"}, {"Chrome/", "Chrome"}, {"Safari/", "Safari"},
 	}
-	systemMarks = []mark{
+	osPatterns = []agentPattern{
 		{"Windows", "Windows"}, {"iPhone", "iOS"}, {"iPad", "iPadOS"}, {"Android", "Android"}, {"CrOS", "ChromeOS"},
 		{"Mac OS X", "macOS"}, {"Linux", "Linux"},
 	}
 )
 
-// AgentOf returns the family of a browser, such as "Firefox on Linux", empty where nothing is known of it. A version or a
+// BrowserFamily returns the family of a browser, such as "Firefox on Linux", empty where nothing is known of it. A version or a
 // model would tell more of the person than a list of sessions needs.
-func AgentOf(userAgent string) string {
+func BrowserFamily(userAgent string) string {
 	userAgent = userAgent[:min(len(userAgent), maxUserAgent)]
-	browser, system := firstMark(browserMarks, userAgent), firstMark(systemMarks, userAgent)
+	browser, system := matchAgent(browserPatterns, userAgent), matchAgent(osPatterns, userAgent)
 	switch {
 	case browser == "":
 		return system
@@ -35,9 +35,9 @@ func AgentOf(userAgent string) string {
 	}
 }
 
-func firstMark(marks []mark, text string) string {
-	for _, m := range marks {
-		if strings.Contains(text, m.text) {
+func matchAgent(patterns []agentPattern, userAgent string) string {
+	for _, m := range patterns {
+		if strings.Contains(userAgent, m.substring) {
 			return m.name
 		}
 	}

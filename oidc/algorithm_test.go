@@ -15,36 +15,36 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// held is the connection as the ledger has it.
-func (f *flow) held() *directory.Connection {
+// storedConnection is the connection as the ledger has it.
+func (f *flow) storedConnection() *directory.Connection {
 	f.t.Helper()
-	held, ok := f.FSM.View().Connection(connection)
+	conn, ok := f.FSM.View().Connection(connection)
 	if !ok {
 		f.t.Fatal("the connection is gone")
 	}
-	return held
+	return conn
 }
 
-// signs has the provider sign with an algorithm and announce some; none announces that one alone.
-func (f *flow) signs(with jose.SignatureAlgorithm, announced ...jose.SignatureAlgorithm) {
+// setAlgorithms has the provider sign with an algorithm and announce some; none announces that one alone.
+func (f *flow) setAlgorithms(alg jose.SignatureAlgorithm, advertised ...jose.SignatureAlgorithm) {
 	f.t.Helper()
-	if err := f.provider.SetAlgorithm(with); err != nil {
+	if err := f.provider.SetAlgorithm(alg); err != nil {
 		f.t.Fatal(err)
 	}
-	f.provider.Announce(announced...)
+	f.provider.AdvertiseAlgorithms(advertised...)
 	f.Advance(time.Minute) // so that documents may be asked for again
 }
 
-// keeps wants what the connection keeps to and what was offered.
-func (f *flow) keeps(algorithm, offered string) {
+// wantPinned wants what the connection keeps to and what was offered.
+func (f *flow) wantPinned(algorithm, offered string) {
 	f.t.Helper()
-	if held := f.held(); held.Algorithm != algorithm || held.AlgorithmOffered != offered {
-		f.t.Errorf("the connection keeps to %q, and %q was offered; want %q, %q", held.Algorithm, held.AlgorithmOffered, algorithm, offered)
+	if conn := f.storedConnection(); conn.Algorithm != algorithm || conn.AlgorithmOffered != offered {
+		f.t.Errorf("the connection keeps to %q, and %q was offered; want %q, %q", conn.Algorithm, conn.AlgorithmOffered, algorithm, offered)
 	}
 }
 
-// mails counts the messages about the connection with a detail.
-func (f *flow) mails(detail string) (n int) {
+// countNotifications counts the messages about the connection with a detail.
+func (f *flow) countNotifications(detail string) (n int) {
 	for message := range f.FSM.View().Messages() {
 		if message.Kind == directory.MessageConnection && message.Detail == detail {
 			n++
@@ -53,39 +53,39 @@ func (f *flow) mails(detail string) (n int) {
 	return n
 }
 
-// TestAlgorithm: a connection keeps to the algorithm of its first sign-in while the provider announces it.
-func TestAlgorithm(t *testing.T) {
+// TestAlgorithm_isPinnedAtFirstSignIn: a connection keeps to the algorithm of its first sign-in while the provider announces it.
+func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.signs(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
-	f.succeeds("alice@acme.example")
-	f.keeps("RS256", "")
+	f.addAlice(nil)
+	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
+	f.mustSignIn("alice@acme.example")
+	f.wantPinned("RS256", "")
 
-	f.signs(jose.ES256, jose.RS256, jose.ES256, jose.PS256)
-	before := f.held().Version
-	f.fails("alice@acme.example", ReasonAlgorithmChanged)
-	f.fails("alice@acme.example", ReasonAlgorithmChanged)
-	f.keeps("RS256", "ES256")
-	if f.mails(directory.DetailAlgorithmOffered) != 1 || f.held().Version != before {
-		t.Errorf("%d mails, version %d of %d", f.mails(directory.DetailAlgorithmOffered), f.held().Version, before)
+	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256, jose.PS256)
+	before := f.storedConnection().Version
+	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
+	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
+	f.wantPinned("RS256", "ES256")
+	if f.countNotifications(directory.DetailAlgorithmOffered) != 1 || f.storedConnection().Version != before {
+		t.Errorf("%d mails, version %d of %d", f.countNotifications(directory.DetailAlgorithmOffered), f.storedConnection().Version, before)
 	}
-	f.signs(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
-	f.succeeds("alice@acme.example")
-	f.keeps("RS256", "ES256") // it stays on offer
+	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
+	f.mustSignIn("alice@acme.example")
+	f.wantPinned("RS256", "ES256") // it stays on offer
 
-	f.signs(jose.ES256, jose.RS256, jose.ES256, jose.PS256)
-	f.must(&command.PinAlgorithm{Connection: connection, Algorithm: "ES256"})
-	f.succeeds("alice@acme.example")
-	f.keeps("ES256", "")
+	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256, jose.PS256)
+	f.mustApply(&command.PinAlgorithm{Connection: connection, Algorithm: "ES256"})
+	f.mustSignIn("alice@acme.example")
+	f.wantPinned("ES256", "")
 
-	f.signs(jose.PS256, jose.PS256, jose.RS256) // the provider no longer announces what the connection keeps to
-	f.succeeds("alice@acme.example")
-	f.keeps("PS256", "")
-	if f.mails(directory.DetailAlgorithmMoved) != 1 {
-		t.Errorf("%d mails", f.mails(directory.DetailAlgorithmMoved))
+	f.setAlgorithms(jose.PS256, jose.PS256, jose.RS256) // the provider no longer announces what the connection keeps to
+	f.mustSignIn("alice@acme.example")
+	f.wantPinned("PS256", "")
+	if f.countNotifications(directory.DetailAlgorithmMoved) != 1 {
+		t.Errorf("%d mails", f.countNotifications(directory.DetailAlgorithmMoved))
 	}
-	f.connect(flowSecret, "")
-	f.keeps("PS256", "")
+	f.putConnection(flowSecret, "")
+	f.wantPinned("PS256", "")
 	var rows []string
 	for row := range f.organization().Audit() {
 		if row.Event == "connection.algorithm" {
@@ -97,35 +97,35 @@ func TestAlgorithm(t *testing.T) {
 	}
 }
 
-// TestAlgorithm_all: every algorithm that is accepted can be kept to, and left for every other.
-func TestAlgorithm_all(t *testing.T) {
+// TestAlgorithm_pinsEverySupportedAlgorithm: every algorithm that is accepted can be kept to, and left for every other.
+func TestAlgorithm_pinsEverySupportedAlgorithm(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
+	f.addAlice(nil)
 	all := []jose.SignatureAlgorithm{
 		jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 	}
 	for i, algorithm := range all {
 		other := all[(i+1)%len(all)]
-		f.must(&command.PinAlgorithm{Connection: connection})
-		f.signs(algorithm, all...)
-		f.succeeds("alice@acme.example")
-		f.keeps(string(algorithm), "")
-		f.signs(other, all...)
-		f.fails("alice@acme.example", ReasonAlgorithmChanged)
-		f.keeps(string(algorithm), string(other))
+		f.mustApply(&command.PinAlgorithm{Connection: connection})
+		f.setAlgorithms(algorithm, all...)
+		f.mustSignIn("alice@acme.example")
+		f.wantPinned(string(algorithm), "")
+		f.setAlgorithms(other, all...)
+		f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
+		f.wantPinned(string(algorithm), string(other))
 	}
 }
 
-// TestAlgorithm_announcedNow: a provider that signs otherwise from one moment to the next is believed as soon as it says so.
-func TestAlgorithm_announcedNow(t *testing.T) {
+// TestAlgorithm_followsAdvertisedChangeImmediately: a provider that signs otherwise from one moment to the next is believed as soon as it says so.
+func TestAlgorithm_followsAdvertisedChangeImmediately(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.signs(jose.RS256)
-	f.succeeds("alice@acme.example")
-	f.signs(jose.ES256)
+	f.addAlice(nil)
+	f.setAlgorithms(jose.RS256)
+	f.mustSignIn("alice@acme.example")
+	f.setAlgorithms(jose.ES256)
 	f.provider.ResetRequests()
-	f.succeeds("alice@acme.example")
-	f.keeps("ES256", "")
+	f.mustSignIn("alice@acme.example")
+	f.wantPinned("ES256", "")
 	if n := f.provider.Count(oidctest.EndpointDiscovery); n != 1 {
 		t.Errorf("the discovery document was asked for %d times", n)
 	}
@@ -133,62 +133,62 @@ func TestAlgorithm_announcedNow(t *testing.T) {
 	if err := f.provider.SetAlgorithm(jose.RS256); err != nil {
 		t.Fatal(err)
 	}
-	f.provider.Announce(jose.ES256)
+	f.provider.AdvertiseAlgorithms(jose.ES256)
 	f.provider.ResetRequests()
 	for range 3 {
-		f.fails("alice@acme.example", ReasonTokenAlgorithm)
+		f.wantSignInRefused("alice@acme.example", ReasonTokenAlgorithm)
 	}
 	if n := f.provider.Count(oidctest.EndpointDiscovery); n > 1 {
 		t.Errorf("the discovery document was asked for %d times", n)
 	}
-	f.keeps("ES256", "")
+	f.wantPinned("ES256", "")
 }
 
-// TestAlgorithm_refusedOtherwise: an invalid token creates no offer.
-func TestAlgorithm_refusedOtherwise(t *testing.T) {
+// TestAlgorithm_invalidTokenCreatesNoOffer: an invalid token creates no offer.
+func TestAlgorithm_invalidTokenCreatesNoOffer(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.signs(jose.RS256, jose.RS256, jose.ES256)
-	f.succeeds("alice@acme.example")
-	f.signs(jose.ES256, jose.RS256, jose.ES256)
+	f.addAlice(nil)
+	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
+	f.mustSignIn("alice@acme.example")
+	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256)
 	for fault, want := range map[oidctest.Fault]Reason{
 		oidctest.SigBad: ReasonTokenSignature, oidctest.NonceOther: ReasonTokenNonce, oidctest.AudOther: ReasonTokenAudience,
 		oidctest.AlgHS256Public: ReasonTokenAlgorithm, oidctest.AlgNone: ReasonTokenAlgorithm,
 	} {
 		f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
-		f.fails("alice@acme.example", want)
-		f.keeps("RS256", "")
+		f.wantSignInRefused("alice@acme.example", want)
+		f.wantPinned("RS256", "")
 	}
 }
 
-// TestAlgorithm_notNoted: where the ledger does not take the offer the sign-in is refused nevertheless.
-func TestAlgorithm_notNoted(t *testing.T) {
+// TestAlgorithm_refusesWhenOfferCannotBeRecorded: where the ledger does not take the offer the sign-in is refused nevertheless.
+func TestAlgorithm_refusesWhenOfferCannotBeRecorded(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.signs(jose.RS256, jose.RS256, jose.ES256)
-	f.succeeds("alice@acme.example")
-	f.signs(jose.ES256, jose.RS256, jose.ES256)
-	f.Before(func(c command.Command) error {
-		if _, offers := c.Payload.(*command.OfferAlgorithm); offers {
+	f.addAlice(nil)
+	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
+	f.mustSignIn("alice@acme.example")
+	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256)
+	f.BeforeApply(func(c command.Command) error {
+		if _, ok := c.Payload.(*command.OfferAlgorithm); ok {
 			return directory.Unavailable(time.Second, nil, "out of reach")
 		}
 		return nil
 	})
-	f.fails("alice@acme.example", ReasonAlgorithmChanged)
+	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
 	if !strings.Contains(f.logs.String(), "was not noted") {
 		t.Errorf("logs %s", f.logs)
 	}
-	f.Before(nil)
-	f.fails("alice@acme.example", ReasonAlgorithmChanged)
-	f.keeps("RS256", "ES256")
+	f.BeforeApply(nil)
+	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
+	f.wantPinned("RS256", "ES256")
 }
 
-// TestAlgorithm_logout: a logout token follows the same rule, and creates no offer.
-func TestAlgorithm_logout(t *testing.T) {
+// TestAlgorithm_pinAppliesToLogoutTokens: a logout token follows the same rule, and creates no offer.
+func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.signs(jose.RS256, jose.RS256, jose.ES256)
-	session := f.succeeds("alice@acme.example")
+	f.addAlice(nil)
+	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
+	session := f.mustSignIn("alice@acme.example")
 	logout := func() error {
 		t.Helper()
 		token, err := f.provider.LogoutToken("client", "", session.ProviderSID)
@@ -197,13 +197,13 @@ func TestAlgorithm_logout(t *testing.T) {
 		}
 		return f.service.BackchannelLogout(t.Context(), connection, token)
 	}
-	f.signs(jose.ES256, jose.RS256, jose.ES256)
-	f.refused(logout(), ReasonAlgorithmChanged)
-	f.keeps("RS256", "")
+	f.setAlgorithms(jose.ES256, jose.RS256, jose.ES256)
+	f.wantRefusal(logout(), ReasonAlgorithmChanged)
+	f.wantPinned("RS256", "")
 	if n := len(slices.Collect(f.organization().Sessions())); n != 1 {
 		t.Errorf("%d sessions", n)
 	}
-	f.signs(jose.RS256, jose.RS256, jose.ES256)
+	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
 	if err := logout(); err != nil {
 		t.Error(err)
 	}
@@ -212,25 +212,25 @@ func TestAlgorithm_logout(t *testing.T) {
 	}
 }
 
-// TestAlgorithm_twoAtOnce: of first sign-ins that end at the same moment one decides what the connection keeps to, and the others
+// TestAlgorithm_concurrentFirstSignInsPinOnce: of first sign-ins that end at the same moment one decides what the connection keeps to, and the others
 // are judged by it.
-func TestAlgorithm_twoAtOnce(t *testing.T) {
+func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 	for name, second := range map[string]jose.SignatureAlgorithm{"of one algorithm": jose.RS256, "of two": jose.ES256} {
 		t.Run(name, func(t *testing.T) {
 			f := newFlow(t, command.SecondLevel)
-			f.alice(nil)
-			f.person("sub-bob", "bob@acme.example", nil)
-			f.user(directory.SourceSCIM, "bob@acme.example", "", true, "bob@acme.example")
-			f.signs(jose.RS256, jose.RS256, jose.ES256)
-			_, alice := f.walk(StartRequest{Connection: connection}, "alice@acme.example")
-			_, bob := f.walk(StartRequest{Connection: connection}, "bob@acme.example")
+			f.addAlice(nil)
+			f.addAccount("sub-bob", "bob@acme.example", nil)
+			f.addUser(directory.SourceSCIM, "bob@acme.example", "", true, "bob@acme.example")
+			f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
+			_, alice := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
+			_, bob := f.runUntilCallback(StartRequest{Connection: connection}, "bob@acme.example")
 
 			// Both have been judged when the first command reaches the ledger.
 			arrived, both := make(chan directory.ResourceID, 2), make(chan struct{})
 			var once sync.Map
-			f.Before(func(c command.Command) error {
-				if open, opens := c.Payload.(*command.OpenSession); opens {
-					if _, again := once.LoadOrStore(open.User, true); !again {
+			f.BeforeApply(func(c command.Command) error {
+				if open, ok := c.Payload.(*command.OpenSession); ok {
+					if _, seen := once.LoadOrStore(open.User, true); !seen {
 						arrived <- open.User
 						<-both
 					}
@@ -261,7 +261,7 @@ func TestAlgorithm_twoAtOnce(t *testing.T) {
 			for _, err := range errs {
 				if err != nil {
 					refused++
-					f.refused(err, ReasonAlgorithmChanged)
+					f.wantRefusal(err, ReasonAlgorithmChanged)
 				}
 			}
 			if want := map[bool]int{true: 0, false: 1}[second == jose.RS256]; refused != want {
@@ -270,8 +270,8 @@ func TestAlgorithm_twoAtOnce(t *testing.T) {
 			if n := len(slices.Collect(f.organization().Sessions())); n != 2-refused {
 				t.Errorf("%d sessions", n)
 			}
-			if held := f.held(); held.Algorithm == "" || (held.AlgorithmOffered != "") != (refused > 0) {
-				t.Errorf("the connection keeps to %q, %q was offered", held.Algorithm, held.AlgorithmOffered)
+			if conn := f.storedConnection(); conn.Algorithm == "" || (conn.AlgorithmOffered != "") != (refused > 0) {
+				t.Errorf("the connection keeps to %q, %q was offered", conn.Algorithm, conn.AlgorithmOffered)
 			}
 		})
 	}

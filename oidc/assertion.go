@@ -23,7 +23,7 @@ import (
 	"domicile/oidc/provider"
 )
 
-const assertionLife = time.Minute
+const assertionLifetime = time.Minute
 
 // NewSigningKey makes a key of the region for one use, sealed, as the command that puts it into the ledger. Its id is the
 // thumbprint of its public part (RFC 7638). Expect is the id of the newest key of the use that the caller saw.
@@ -45,7 +45,7 @@ func NewSigningKey(
 	}
 	public.KeyID = base64.RawURLEncoding.EncodeToString(thumbprint)
 	if use == directory.KeyCertificate {
-		if err := certify(&public, signer, identity.Region, now); err != nil {
+		if err := addCertificate(&public, signer, identity.Region, now); err != nil {
 			return command.PutSigningKey{}, fmt.Errorf("new signing key: %w", err)
 		}
 	}
@@ -60,11 +60,11 @@ func NewSigningKey(
 	return command.PutSigningKey{ID: public.KeyID, Use: use, Private: sealed, Public: string(published), Expect: expect}, nil
 }
 
-// certify adds a certificate to a public key, valid from an hour ago, because clocks differ. It is made once and kept with the
+// addCertificate adds a certificate to a public key, valid from an hour ago, because clocks differ. It is made once and kept with the
 // key, so that every node gives out the same bytes.
-func certify(public *jose.JSONWebKey, signer crypto.Signer, region string, now time.Time) error {
-	until := now.Add(time.Duration(directory.CertificateLife) * time.Microsecond)
-	der, err := seal.Certify(signer, "Domicile "+region, now.Add(-time.Hour), until)
+func addCertificate(public *jose.JSONWebKey, signer crypto.Signer, region string, now time.Time) error {
+	until := now.Add(time.Duration(directory.CertificateLifetime) * time.Microsecond)
+	der, err := seal.SelfSignedCertificate(signer, "Domicile "+region, now.Add(-time.Hour), until)
 	if err != nil {
 		return err
 	}
@@ -78,8 +78,8 @@ func certify(public *jose.JSONWebKey, signer crypto.Signer, region string, now t
 }
 
 // SigningKeyPlace is where the private part of a signing key is sealed.
-func SigningKeyPlace(identity state.Identity, id string) seal.Place {
-	return directory.SigningKeyRow(id).In(identity.Region, identity.Cluster, "")
+func SigningKeyPlace(identity state.Identity, id string) seal.Scope {
+	return directory.SigningKeyRow(id).SealContext(identity.Region, identity.Cluster, "")
 }
 
 // ClientKeys returns the JSON Web Key Set with which providers check our client assertions: public, the same on every node.
@@ -92,7 +92,7 @@ func (s *Service) ClientKeys(ctx context.Context) ([]byte, error) {
 	set := struct {
 		Keys []json.RawMessage `json:"keys"`
 	}{[]json.RawMessage{}}
-	for _, key := range directory.Published(view.SigningKeys(directory.KeyClientAssertion), s.now()) {
+	for _, key := range directory.PublishedKeys(view.SigningKeys(directory.KeyClientAssertion), s.now()) {
 		set.Keys = append(set.Keys, json.RawMessage(key.Public))
 	}
 	return json.Marshal(set)
@@ -108,19 +108,19 @@ func (s *Service) ClientCertificate(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys := directory.Certified(view.SigningKeys(directory.KeyCertificate), s.now())
+	keys := directory.CertificateKeys(view.SigningKeys(directory.KeyCertificate), s.now())
 	if len(keys) == 0 {
 		return nil, directory.Errorf(directory.KindNotFound, "", "the region has no certificate yet")
 	}
-	public, err := certified(keys[0])
+	public, err := parseCertifiedKey(keys[0])
 	if err != nil {
 		return nil, err
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: public.Certificates[0].Raw}), nil
 }
 
-// certified reads the public part of a key that has a certificate.
-func certified(key *directory.SigningKey) (*jose.JSONWebKey, error) {
+// parseCertifiedKey reads the public part of a key that has a certificate.
+func parseCertifiedKey(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 	var public jose.JSONWebKey
 	if err := json.Unmarshal([]byte(key.Public), &public); err != nil {
 		return nil, fmt.Errorf("read signing key %s: %w", key.ID, err)
@@ -131,44 +131,44 @@ func certified(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 	return &public, nil
 }
 
-// assertions are the client assertions of private_key_jwt (Core §9, RFC 7523 §3). If the provider fetches our keys there is
+// assertionCredentials are the client assertions of private_key_jwt (Core §9, RFC 7523 §3). If the provider fetches our keys there is
 // one, and its audience is the issuer as a single string, so that no other provider accepts it. If a certificate was uploaded
 // there is one for each valid certificate, and the audience is the token endpoint, as Entra ID documents it: its issuer has
 // another host in version 1.0. The endpoint comes from Microsoft's own host, so nobody else can choose it.
-func (s *Service) assertions(ctx context.Context, connection *directory.Connection, meta *provider.Metadata) ([]proof, *Refusal) {
+func (s *Service) assertionCredentials(ctx context.Context, connection *directory.Connection, meta *provider.Metadata) ([]clientCredential, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return nil, refuse(ReasonUnavailable, err)
 	}
 	var keys []*directory.SigningKey
 	audience := connection.Issuer
-	if connection.ByCertificate() {
-		keys = directory.CertifiedFor(connection, view.SigningKeys(directory.KeyCertificate), s.now())
+	if connection.UsesCertificate() {
+		keys = directory.CertificateKeysFor(connection, view.SigningKeys(directory.KeyCertificate), s.now())
 		audience = meta.TokenEndpoint
-	} else if key, ok := directory.Signer(view.SigningKeys(directory.KeyClientAssertion), s.now()); ok {
+	} else if key, ok := directory.ActiveSigningKey(view.SigningKeys(directory.KeyClientAssertion), s.now()); ok {
 		keys = append(keys, key)
 	}
 	if len(keys) == 0 {
 		return nil, refuse(ReasonNoSigningKey, errNoKey)
 	}
-	var proofs []proof
+	var credentials []clientCredential
 	newest := slices.MaxFunc(keys, func(a, b *directory.SigningKey) int { return cmp.Compare(a.Created, b.Created) })
 	for _, key := range keys {
-		assertion, err := s.clientAssertion(key, connection, audience)
+		assertion, err := s.signClientAssertion(key, connection, audience)
 		if err != nil {
 			return nil, refuse(ReasonInternal, err)
 		}
-		proofs = append(proofs, proof{assertion: assertion, previous: key != newest})
+		credentials = append(credentials, clientCredential{assertion: assertion, previous: key != newest})
 	}
-	return proofs, nil
+	return credentials, nil
 }
 
-// clientAssertion signs a client assertion, using the provider's clock.
-func (s *Service) clientAssertion(key *directory.SigningKey, connection *directory.Connection, audience string) (string, error) {
-	now, client := s.providers.Of(connection.Issuer).Clock(s.deps.Now()), connection.ClientID
+// signClientAssertion signs a client assertion, using the provider's clock.
+func (s *Service) signClientAssertion(key *directory.SigningKey, connection *directory.Connection, audience string) (string, error) {
+	now, client := s.providers.Provider(connection.Issuer).Clock(s.deps.Now()), connection.ClientID
 	claims, err := json.Marshal(map[string]any{
 		"iss": client, "sub": client, "aud": audience, "jti": seal.NewID(),
-		"iat": now.Unix(), "nbf": now.Add(-clockSlack).Unix(), "exp": now.Add(assertionLife).Unix(),
+		"iat": now.Unix(), "nbf": now.Add(-clockSlack).Unix(), "exp": now.Add(assertionLifetime).Unix(),
 	})
 	if err != nil {
 		return "", err
@@ -186,17 +186,17 @@ func (s *Service) sign(key *directory.SigningKey, payload []byte) (string, error
 	if err != nil {
 		return "", err
 	}
-	by := jose.JSONWebKey{Key: parsed, KeyID: key.ID}
+	jwk := jose.JSONWebKey{Key: parsed, KeyID: key.ID}
 	header := (&jose.SignerOptions{}).WithType("JWT")
 	if key.Use == directory.KeyCertificate {
-		public, err := certified(key)
+		public, err := parseCertifiedKey(key)
 		if err != nil {
 			return "", err
 		}
-		by.KeyID = ""
+		jwk.KeyID = ""
 		header = header.WithHeader("x5t#S256", base64.RawURLEncoding.EncodeToString(public.CertificateThumbprintSHA256))
 	}
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(key.Use.Algorithm()), Key: by}, header)
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(key.Use.Algorithm()), Key: jwk}, header)
 	if err != nil {
 		return "", err
 	}

@@ -15,8 +15,8 @@ import (
 	"domicile/oidc/provider"
 )
 
-// newKey puts another signing key into the ledger, as the leader does.
-func (f *flow) newKey(use directory.KeyUse) string {
+// addSigningKey puts another signing key into the ledger, as the leader does.
+func (f *flow) addSigningKey(use directory.KeyUse) string {
 	f.t.Helper()
 	newest := ""
 	if keys := f.FSM.View().SigningKeys(use); len(keys) > 0 {
@@ -26,28 +26,28 @@ func (f *flow) newKey(use directory.KeyUse) string {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	f.must(&key)
+	f.mustApply(&key)
 	return key.ID
 }
 
-// TestFlow_privateKey: the provider checks our assertion with the keys that it fetches from us.
-func TestFlow_privateKey(t *testing.T) {
+// TestFlow_authenticatesWithPrivateKeyJWT: the provider checks our assertion with the keys that it fetches from us.
+func TestFlow_authenticatesWithPrivateKeyJWT(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.settings.AuthMethod = directory.AuthPrivateKey
-	f.connect("", "")
-	f.alice(nil)
-	f.provider.SetClient(oidctest.Client{ID: "client", KeysURL: f.hall.URL + "/keys"})
-	f.fails("alice@acme.example", ReasonNoSigningKey)
+	f.putConnection("", "")
+	f.addAlice(nil)
+	f.provider.SetClient(oidctest.Client{ID: "client", KeysURL: f.server.URL + "/keys"})
+	f.wantSignInRefused("alice@acme.example", ReasonNoSigningKey)
 	if keys, err := f.service.ClientKeys(t.Context()); err != nil || string(keys) != `{"keys":[]}` {
 		t.Errorf("%s, %v", keys, err)
 	}
-	f.newKey(directory.KeyIDToken)
-	f.fails("alice@acme.example", ReasonNoSigningKey)
-	f.newKey(directory.KeyClientAssertion)
-	f.succeeds("alice@acme.example")
-	f.newKey(directory.KeyClientAssertion)
+	f.addSigningKey(directory.KeyIDToken)
+	f.wantSignInRefused("alice@acme.example", ReasonNoSigningKey)
+	f.addSigningKey(directory.KeyClientAssertion)
+	f.mustSignIn("alice@acme.example")
+	f.addSigningKey(directory.KeyClientAssertion)
 	f.Advance(2 * time.Hour) // the second one signs
-	f.succeeds("alice@acme.example")
+	f.mustSignIn("alice@acme.example")
 	other, err := NewSigningKey(f.ring, testIdentity(), f.Now(), directory.KeyClientAssertion, "")
 	if err != nil {
 		t.Fatal(err)
@@ -57,15 +57,15 @@ func TestFlow_privateKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.provider.SetClient(oidctest.Client{ID: "client", Keys: &set})
-	f.fails("alice@acme.example", ReasonClientSecret)
+	f.wantSignInRefused("alice@acme.example", ReasonClientSecret)
 }
 
 func TestClientAssertion(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.settings.AuthMethod = directory.AuthPrivateKey
-	f.connect("", "")
-	id := f.newKey(directory.KeyClientAssertion)
-	held, _ := f.FSM.View().Connection(connection)
+	f.putConnection("", "")
+	id := f.addSigningKey(directory.KeyClientAssertion)
+	conn, _ := f.FSM.View().Connection(connection)
 	published, err := f.service.ClientKeys(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -77,11 +77,11 @@ func TestClientAssertion(t *testing.T) {
 	}
 	seen := make(map[string]bool)
 	for range 2 {
-		proofs, refusal := f.service.proofs(t.Context(), held, new(provider.Metadata))
-		if refusal != nil || len(proofs) != 1 || proofs[0].previous {
-			t.Fatal(refusal, len(proofs))
+		credentials, refusal := f.service.clientCredentials(t.Context(), conn, new(provider.Metadata))
+		if refusal != nil || len(credentials) != 1 || credentials[0].previous {
+			t.Fatal(refusal, len(credentials))
 		}
-		signed, err := jose.ParseSignedCompact(proofs[0].assertion, []jose.SignatureAlgorithm{jose.ES256})
+		signed, err := jose.ParseSignedCompact(credentials[0].assertion, []jose.SignatureAlgorithm{jose.ES256})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -107,8 +107,8 @@ func TestClientAssertion(t *testing.T) {
 	}
 }
 
-// TestNewSigningKey: the private part opens at its own place only, and shows nowhere.
-func TestNewSigningKey(t *testing.T) {
+// TestNewSigningKey_sealsPrivateKey: the private part opens at its own place only, and shows nowhere.
+func TestNewSigningKey_sealsPrivateKey(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	key, err := NewSigningKey(ring, testIdentity(), time.Now(), directory.KeyIDToken, "before")
 	if err != nil || key.Use != directory.KeyIDToken || key.Expect != "before" || strings.Contains(key.Public, `"d"`) {
@@ -117,9 +117,9 @@ func TestNewSigningKey(t *testing.T) {
 	if _, err := ring.Open(SigningKeyPlace(testIdentity(), key.ID), key.Private); err != nil {
 		t.Error(err)
 	}
-	elsewhere := testIdentity()
-	elsewhere.Cluster = "cluster-2"
-	if _, err := ring.Open(SigningKeyPlace(elsewhere, key.ID), key.Private); err == nil {
+	otherCluster := testIdentity()
+	otherCluster.Cluster = "cluster-2"
+	if _, err := ring.Open(SigningKeyPlace(otherCluster, key.ID), key.Private); err == nil {
 		t.Error("the key opens in another cluster")
 	}
 }

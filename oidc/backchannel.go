@@ -15,8 +15,8 @@ import (
 const (
 	logoutEvent = "http://schemas.openid.net/event/backchannel-logout"
 	logoutType  = "logout+jwt"
-	// logoutLife is the maximum age of a logout token with exp: a provider repeats a token that got no response.
-	logoutLife = 30 * time.Minute
+	// logoutTokenLifetime is the maximum age of a logout token with exp: a provider repeats a token that got no response.
+	logoutTokenLifetime = 30 * time.Minute
 	// logoutMaxAge is the maximum age of a logout token without exp.
 	logoutMaxAge = 2 * time.Minute
 
@@ -31,49 +31,49 @@ const (
 // the provider may send the same token again, and ReasonProviderDown or ReasonProviderUnreadable if the provider's keys could
 // not be loaded.
 func (s *Service) BackchannelLogout(ctx context.Context, id directory.ConnectionID, token string) error {
-	return s.told(ctx, meansBackchannel, id, s.backchannelLogout(ctx, id, token))
+	return s.reportLogout(ctx, logoutBackchannel, id, s.backchannelLogout(ctx, id, token))
 }
 
 func (s *Service) backchannelLogout(ctx context.Context, id directory.ConnectionID, token string) *Refusal {
-	_, connection, refusal := s.serving(ctx, id)
+	_, connection, refusal := s.enabledConnection(ctx, id)
 	if refusal != nil {
 		return refusal
 	}
-	claims, signed, refusal := s.verifyStatement(ctx, connection, token, logoutType)
+	claims, signed, refusal := s.verifyProviderJWT(ctx, connection, token, logoutType)
 	if refusal != nil {
 		return refusal
 	}
-	notice, reason := readLogout(claims, s.deps.Now(), connection)
+	logout, reason := validateLogoutClaims(claims, s.deps.Now(), connection)
 	if reason != "" {
 		return refuse(reason, nil)
 	}
-	if signed.strays(connection) { // no offer: owners would accept an algorithm that sign-ins do not use
+	if signed.violatesPin(connection) { // no offer: owners would accept an algorithm that sign-ins do not use
 		return refuse(ReasonAlgorithmChanged, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
-		Connection: connection.ID, Subject: notice.subject, ProviderSID: notice.session, Cause: "back-channel logout",
-		Once:       onceFor(logoutType, connection.ID, notice.id),
-		OnceExpiry: rememberUntil(notice.ends),
+		Connection: connection.ID, Subject: logout.subject, ProviderSID: logout.session, Cause: "back-channel logout",
+		Once:       replayKey(logoutType, connection.ID, logout.id),
+		OnceExpiry: replayKeyExpiry(logout.expires),
 	})
-	return s.sentAgain(ctx, id, refusal, func(o *state.Organization) bool {
-		return len(o.SessionsThrough(connection.ID, notice.subject, notice.session)) == 0
+	return s.allowRetry(ctx, id, refusal, func(o *state.Organization) bool {
+		return len(o.ConnectionSessions(connection.ID, logout.subject, logout.session)) == 0
 	})
 }
 
-// sentAgain turns a repeated request into a success if its effect still holds. Providers repeat a request whose response was lost.
-func (s *Service) sentAgain(ctx context.Context, id directory.ConnectionID, refusal *Refusal, done func(*state.Organization) bool) *Refusal {
+// allowRetry turns a repeated request into a success if its effect still holds. Providers repeat a request whose response was lost.
+func (s *Service) allowRetry(ctx context.Context, id directory.ConnectionID, refusal *Refusal, done func(*state.Organization) bool) *Refusal {
 	if refusal == nil || refusal.Reason != ReasonReplayed {
 		return refusal
 	}
-	if o, _, gone := s.serving(ctx, id); gone != nil || !done(o) {
+	if o, _, lookupRefusal := s.enabledConnection(ctx, id); lookupRefusal != nil || !done(o) {
 		return refusal
 	}
 	return nil
 }
 
-// serving returns an enabled connection and its organization from a confirmed view. It is for requests from a provider, which a node
+// enabledConnection returns an enabled connection and its organization from a confirmed view. It is for requests from a provider, which a node
 // that is cut off must not answer from stale data.
-func (s *Service) serving(ctx context.Context, id directory.ConnectionID) (*state.Organization, *directory.Connection, *Refusal) {
+func (s *Service) enabledConnection(ctx context.Context, id directory.ConnectionID) (*state.Organization, *directory.Connection, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, nil, refuse(ReasonUnavailable, err)
@@ -89,33 +89,33 @@ func (s *Service) serving(ctx context.Context, id directory.ConnectionID) (*stat
 	return o, connection, nil
 }
 
-// verifyStatement verifies a provider's JWT that is not an ID token. Format and signature follow the rules for ID tokens; the caller
+// verifyProviderJWT verifies a provider's JWT that is not an ID token. Format and signature follow the rules for ID tokens; the caller
 // checks the claims and the connection's pinned algorithm.
-func (s *Service) verifyStatement(ctx context.Context, connection *directory.Connection, raw, kind string) (claimSet, signature, *Refusal) {
-	var signed signature
-	if len(raw) > maxStatement || strings.Count(raw, ".") != 2 {
+func (s *Service) verifyProviderJWT(ctx context.Context, connection *directory.Connection, raw, typ string) (claimSet, signingInfo, *Refusal) {
+	var signed signingInfo
+	if len(raw) > maxProviderJWTSize || strings.Count(raw, ".") != 2 {
 		return nil, signed, refuse(ReasonTokenForm, &tokenError{size: len(raw)}) // before the provider is asked for anything
 	}
 	meta, refusal := s.metadata(ctx, connection.Issuer)
 	if refusal != nil {
 		return nil, signed, refusal
 	}
-	p := s.providers.Of(connection.Issuer)
-	leave, ok := p.Enter()
+	p := s.providers.Provider(connection.Issuer)
+	release, ok := p.TryAcquire()
 	if !ok {
 		return nil, signed, refuse(ReasonProviderBusy, nil)
 	}
-	defer leave()
-	meta = announcement(ctx, p, connection, meta, raw)
-	alg, id, refusal := checkForm(raw, meta.Algorithms, kind)
+	defer release()
+	meta = metadataForToken(ctx, p, connection, meta, raw)
+	alg, id, refusal := checkTokenFormat(raw, meta.Algorithms, typ)
 	if refusal != nil {
 		return nil, signed, refusal
 	}
-	keys := p.Keys(alg, id)
+	keys := p.KeySet(alg, id)
 	payload, err := keys.VerifySignature(ctx, raw)
 	switch {
-	case keys.Down != nil:
-		return nil, signed, refuse(troubleWith(keys.Down), keys.Down)
+	case keys.LoadErr != nil:
+		return nil, signed, refuse(providerErrorReason(keys.LoadErr), keys.LoadErr)
 	case err != nil:
 		return nil, signed, refuse(ReasonTokenSignature, err)
 	}
@@ -123,51 +123,51 @@ func (s *Service) verifyStatement(ctx context.Context, connection *directory.Con
 	if err != nil {
 		return nil, signed, refuse(ReasonTokenClaims, err)
 	}
-	return claims, signature{alg, meta.Algorithms}, nil
+	return claims, signingInfo{alg, meta.Algorithms}, nil
 }
 
-// logoutNotice is what a logout token says.
-type logoutNotice struct {
+// logoutClaims is what a logout token says.
+type logoutClaims struct {
 	id, subject, session string
-	ends                 time.Time // by the provider's clock
+	expires              time.Time // by the provider's clock
 }
 
-// readLogout validates the claims of a logout token (§2.4, §2.6); the reason is empty if they are acceptable.
-func readLogout(claims claimSet, now time.Time, connection *directory.Connection) (logoutNotice, Reason) {
-	var notice logoutNotice
-	if !announcesLogout(claims) || claims.has("nonce") {
-		return notice, ReasonTokenType // an ID token, or an event of another kind
+// validateLogoutClaims validates the claims of a logout token (§2.4, §2.6); the reason is empty if they are acceptable.
+func validateLogoutClaims(claims claimSet, now time.Time, connection *directory.Connection) (logoutClaims, Reason) {
+	var logout logoutClaims
+	if !hasLogoutEvent(claims) || claims.has("nonce") {
+		return logout, ReasonTokenType // an ID token, or an event of another kind
 	}
 	if !issuedBy(claims, connection.Issuer) {
-		return notice, ReasonTokenIssuer
+		return logout, ReasonTokenIssuer
 	}
 	if !issuedTo(claims, connection.ClientID) {
-		return notice, ReasonTokenAudience
+		return logout, ReasonTokenAudience
 	}
 	var ok bool
-	if notice.ends, ok = logoutEnd(claims, now); !ok {
-		return notice, ReasonTokenTime
+	if logout.expires, ok = logoutTokenExpiry(claims, now); !ok {
+		return logout, ReasonTokenTime
 	}
-	if notice.id, ok = named(claims, "jti", maxTokenID); !ok {
-		return notice, ReasonTokenClaims
+	if logout.id, ok = identifierClaim(claims, "jti", maxTokenID); !ok {
+		return logout, ReasonTokenClaims
 	}
-	for _, name := range []struct {
+	for _, field := range []struct {
 		claim string
 		limit int
 		value *string
-	}{{"sub", maxSubject, &notice.subject}, {"sid", maxSessionID, &notice.session}} {
-		if *name.value, ok = named(claims, name.claim, name.limit); !ok && claims.has(name.claim) {
-			return notice, ReasonTokenSubject
+	}{{"sub", maxSubject, &logout.subject}, {"sid", maxSessionID, &logout.session}} {
+		if *field.value, ok = identifierClaim(claims, field.claim, field.limit); !ok && claims.has(field.claim) {
+			return logout, ReasonTokenSubject
 		}
 	}
-	if notice.subject == "" && notice.session == "" {
-		return notice, ReasonTokenSubject
+	if logout.subject == "" && logout.session == "" {
+		return logout, ReasonTokenSubject
 	}
-	return notice, ""
+	return logout, ""
 }
 
-// announcesLogout looks for the event: a member of that name which is an object.
-func announcesLogout(claims claimSet) bool {
+// hasLogoutEvent looks for the event: a member of that name which is an object.
+func hasLogoutEvent(claims claimSet) bool {
 	events, err := parseClaims(claims["events"])
 	if err != nil {
 		return false
@@ -176,25 +176,25 @@ func announcesLogout(claims claimSet) bool {
 	return err == nil
 }
 
-// addressed reports whether the token is for this one audience and no other.
-func addressed(claims claimSet, audience string) bool {
+// hasOnlyAudience reports whether the token is for this one audience and no other.
+func hasOnlyAudience(claims claimSet, audience string) bool {
 	list := claims.audience()
 	return len(list) == 1 && list[0] == audience
 }
 
-// logoutEnd validates the times of a logout token, and returns when it expires.
-func logoutEnd(claims claimSet, now time.Time) (time.Time, bool) {
+// logoutTokenExpiry validates the times of a logout token, and returns when it expires.
+func logoutTokenExpiry(claims claimSet, now time.Time) (time.Time, bool) {
 	if !claims.has("exp") {
 		issued, ok := issuedWithin(claims, now, logoutMaxAge+clockDrift)
 		return issued.Add(logoutMaxAge), ok
 	}
-	issued, ok := issuedWithin(claims, now, logoutLife)
-	return issued.Add(logoutLife), ok && unexpired(claims, now)
+	issued, ok := issuedWithin(claims, now, logoutTokenLifetime)
+	return issued.Add(logoutTokenLifetime), ok && isUnexpired(claims, now)
 }
 
 // issuedWithin checks that iat is within the maximum age, and checks nbf if it is present.
 func issuedWithin(claims claimSet, now time.Time, maxAge time.Duration) (time.Time, bool) {
-	seconds, ok := claims.seconds("iat")
+	seconds, ok := claims.numericDate("iat")
 	issued := time.Unix(seconds, 0)
 	if !ok || issued.After(now.Add(clockDrift)) || issued.Before(now.Add(-maxAge)) {
 		return time.Time{}, false
@@ -202,32 +202,32 @@ func issuedWithin(claims claimSet, now time.Time, maxAge time.Duration) (time.Ti
 	if !claims.has("nbf") {
 		return issued, true
 	}
-	from, ok := claims.seconds("nbf")
+	from, ok := claims.numericDate("nbf")
 	return issued, ok && !time.Unix(from, 0).After(now.Add(clockDrift))
 }
 
-func unexpired(claims claimSet, now time.Time) bool {
-	expires, ok := claims.seconds("exp")
+func isUnexpired(claims claimSet, now time.Time) bool {
+	expires, ok := claims.numericDate("exp")
 	return ok && time.Unix(expires, 0).Add(clockDrift).After(now)
 }
 
-// named reads a claim that is the name of something: 1 to limit bytes without control characters.
-func named(claims claimSet, claim string, limit int) (string, bool) {
-	value, ok := claims.text(claim)
+// identifierClaim reads a claim that is the name of something: 1 to limit bytes without control characters.
+func identifierClaim(claims claimSet, claim string, limit int) (string, bool) {
+	value, ok := claims.stringClaim(claim)
 	if !ok || value == "" || len(value) > limit || strings.ContainsFunc(value, unicode.IsControl) {
 		return "", false
 	}
 	return value, true
 }
 
-// onceFor returns the key under which the ledger records that a provider's token was used.
-func onceFor(kind string, id directory.ConnectionID, token string) directory.Hash {
+// replayKey returns the key under which the ledger records that a provider's token was used.
+func replayKey(kind string, id directory.ConnectionID, token string) directory.Hash {
 	return seal.HashToken(kind + "\x00" + string(id) + "\x00" + token)
 }
 
-// rememberUntil returns how long that record is kept: until no node accepts the token, whatever the clock skew.
-func rememberUntil(end time.Time) directory.Time {
-	return directory.Time(end.Add(clockDrift + rememberSlack).UnixMicro())
+// replayKeyExpiry returns how long that record is kept: until no node accepts the token, whatever the clock skew.
+func replayKeyExpiry(end time.Time) directory.Time {
+	return directory.Time(end.Add(clockDrift + replayMargin).UnixMicro())
 }
 
 // endSessions writes the command of a logout that a provider asked for.

@@ -17,8 +17,8 @@ var errClaims = errors.New("claims are not one well-formed JSON object")
 // and wrong: encoding/json lets "SUB" or "ſub" stand for "sub", and lets the last of two win.
 type claimSet map[string]json.RawMessage
 
-// guarded are the names that nothing may imitate.
-func guarded() []string {
+// protectedNames are the names that nothing may imitate.
+func protectedNames() []string {
 	return []string{
 		"iss", "sub", "aud", "exp", "nbf", "iat", "jti", "azp", "nonce", "acr", "amr", "auth_time", "at_hash", "c_hash",
 		"events", "sid", "email", "email_verified", "xms_edov", "preferred_username", "upn", "oid", "tid", "hd",
@@ -38,7 +38,7 @@ func parseClaims(text []byte) (claimSet, error) {
 		return nil, errClaims
 	}
 	claims := claimSet{}
-	names := guarded()
+	names := protectedNames()
 	for decoder.More() {
 		token, err := decoder.Token()
 		if err != nil {
@@ -49,7 +49,7 @@ func parseClaims(text []byte) (claimSet, error) {
 		if err := decoder.Decode(&value); err != nil {
 			return nil, errClaims
 		}
-		if _, twice := claims[name]; twice || imitates(name, names) {
+		if _, duplicate := claims[name]; duplicate || isCaseVariant(name, names) {
 			return nil, errClaims
 		}
 		claims[name] = value
@@ -63,7 +63,7 @@ func parseClaims(text []byte) (claimSet, error) {
 	return claims, nil
 }
 
-func imitates(name string, names []string) bool {
+func isCaseVariant(name string, names []string) bool {
 	for _, registered := range names {
 		if name != registered && strings.EqualFold(name, registered) {
 			return true
@@ -74,8 +74,8 @@ func imitates(name string, names []string) bool {
 
 func (c claimSet) has(name string) bool { _, ok := c[name]; return ok }
 
-// text returns a string claim; false when it is absent or of another type.
-func (c claimSet) text(name string) (string, bool) {
+// stringClaim returns a string claim; false when it is absent or of another type.
+func (c claimSet) stringClaim(name string) (string, bool) {
 	raw, ok := c[name]
 	if !ok || len(raw) == 0 || raw[0] != '"' {
 		return "", false
@@ -85,8 +85,8 @@ func (c claimSet) text(name string) (string, bool) {
 	return s, err == nil
 }
 
-// seconds returns a NumericDate claim (RFC 7519 §2) in whole seconds.
-func (c claimSet) seconds(name string) (int64, bool) {
+// numericDate returns a NumericDate claim (RFC 7519 §2) in whole seconds.
+func (c claimSet) numericDate(name string) (int64, bool) {
 	raw, ok := c[name]
 	if !ok || len(raw) == 0 || (raw[0] != '-' && (raw[0] < '0' || raw[0] > '9')) {
 		return 0, false
@@ -100,7 +100,7 @@ func (c claimSet) seconds(name string) (int64, bool) {
 
 // audience returns the aud claim: a string or a list of strings.
 func (c claimSet) audience() []string {
-	if one, ok := c.text("aud"); ok {
+	if one, ok := c.stringClaim("aud"); ok {
 		return []string{one}
 	}
 	var list []string
@@ -110,8 +110,8 @@ func (c claimSet) audience() []string {
 	return list
 }
 
-// texts returns a claim that is a list of strings, a bounded number of them; nil for anything else.
-func (c claimSet) texts(name string) []string {
+// stringList returns a claim that is a list of strings, a bounded number of them; nil for anything else.
+func (c claimSet) stringList(name string) []string {
 	var list []string
 	if json.Unmarshal(c[name], &list) != nil {
 		return nil
@@ -119,8 +119,8 @@ func (c claimSet) texts(name string) []string {
 	return list[:min(len(list), directory.MaxSessionMethods)]
 }
 
-// truth returns a boolean claim, which some providers send as a string or a number.
-func (c claimSet) truth(name string) (value, present bool) {
+// boolClaim returns a boolean claim, which some providers send as a string or a number.
+func (c claimSet) boolClaim(name string) (value, present bool) {
 	switch string(c[name]) {
 	case "true", `"true"`, "1", `"1"`:
 		return true, true

@@ -22,31 +22,31 @@ func TestParseClaims(t *testing.T) {
 	}
 }
 
-func TestClaimSet_types(t *testing.T) {
+func TestClaimSet_checksValueTypes(t *testing.T) {
 	claims, err := parseClaims([]byte(`{"sub":1,"iss":null,"aud":["a","b"],"exp":"1","iat":1.9,"nbf":-1,"azp":{},"email_verified":"true","hd":"x","auth_time":1e300}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"sub", "iss", "azp", "absent", "exp"} {
-		if _, ok := claims.text(name); name != "exp" && ok {
+		if _, ok := claims.stringClaim(name); name != "exp" && ok {
 			t.Errorf("%s is a text", name)
 		}
 	}
 	for _, name := range []string{"exp", "nbf", "auth_time", "absent", "iss"} {
-		if _, ok := claims.seconds(name); ok {
+		if _, ok := claims.numericDate(name); ok {
 			t.Errorf("%s is a time", name)
 		}
 	}
-	if at, ok := claims.seconds("iat"); !ok || at != 1 {
+	if at, ok := claims.numericDate("iat"); !ok || at != 1 {
 		t.Errorf("iat %d %v", at, ok)
 	}
 	if audience := claims.audience(); len(audience) != 2 {
 		t.Errorf("aud %v", audience)
 	}
-	if yes, said := claims.truth("email_verified"); !yes || !said {
+	if value, present := claims.boolClaim("email_verified"); !value || !present {
 		t.Error("email_verified as a text")
 	}
-	if yes, said := claims.truth("hd"); yes || !said {
+	if value, present := claims.boolClaim("hd"); value || !present {
 		t.Error("a text that is not a truth value counts as no")
 	}
 }

@@ -17,78 +17,78 @@ const (
 	keysFresh     = 20 * time.Minute
 	keysStale     = 72 * time.Hour
 	metadataStale = 7 * 24 * time.Hour
-	renewPatience = 3 * time.Second
+	renewTimeout  = 3 * time.Second
 )
 
-var down = oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryFails, oidctest.KeysFail}}
+var providerDown = oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryFails, oidctest.KeysFail}}
 
-// TestAttack43_coldNode: a node that has just started signs people in while the provider's discovery and keys are down, with what
+// TestAttack43_coldNodeUsesStoredDocuments: a node that has just started signs people in while the provider's discovery and keys are down, with what
 // another node left in the ledger, for as long as that is not too old.
-func TestAttack43_coldNode(t *testing.T) {
+func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.succeeds("alice@acme.example")
-	f.settle()
-	f.provider.Script(down)
-	f.serve()
-	f.succeeds("alice@acme.example")
+	f.addAlice(nil)
+	f.mustSignIn("alice@acme.example")
+	f.flushDocuments()
+	f.provider.Script(providerDown)
+	f.restart()
+	f.mustSignIn("alice@acme.example")
 
 	f.Advance(keysStale - time.Minute)
-	f.serve()
-	f.succeeds("alice@acme.example")
+	f.restart()
+	f.mustSignIn("alice@acme.example")
 	f.Advance(2 * time.Minute)
-	f.serve()
-	f.fails("alice@acme.example", ReasonProviderDown) // the keys are too old
+	f.restart()
+	f.wantSignInRefused("alice@acme.example", ReasonProviderDown) // the keys are too old
 	f.Advance(metadataStale - keysStale)
-	f.serve()
+	f.restart()
 	_, err := f.service.Start(t.Context(), StartRequest{Connection: connection})
-	f.refused(err, ReasonProviderDown)
+	f.wantRefusal(err, ReasonProviderDown)
 
 	f.provider.Script(oidctest.Faults{})
-	f.serve()
-	f.succeeds("alice@acme.example")
+	f.restart()
+	f.mustSignIn("alice@acme.example")
 }
 
-// TestAttack43_coldNodeHangs: a provider that does not answer at all costs a moment.
-func TestAttack43_coldNodeHangs(t *testing.T) {
+// TestAttack43_coldNodeToleratesHangingProvider: a provider that does not answer at all costs a moment.
+func TestAttack43_coldNodeToleratesHangingProvider(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.succeeds("alice@acme.example")
-	f.settle()
+	f.addAlice(nil)
+	f.mustSignIn("alice@acme.example")
+	f.flushDocuments()
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHang}})
-	f.serve()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*renewPatience)
+	f.restart()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*renewTimeout)
 	defer cancel()
 	if _, err := f.service.Start(ctx, StartRequest{Connection: connection}); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestFlow_rotatedElsewhere: keys that another node has seen are good here, while the provider cannot be asked for them.
-func TestFlow_rotatedElsewhere(t *testing.T) {
+// TestFlow_usesKeysFetchedByAnotherNode: keys that another node has seen are good here, while the provider cannot be asked for them.
+func TestFlow_usesKeysFetchedByAnotherNode(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.succeeds("alice@acme.example")
-	here := f.service
+	f.addAlice(nil)
+	f.mustSignIn("alice@acme.example")
+	firstNode := f.service
 	if err := f.provider.Rotate(); err != nil {
 		t.Fatal(err)
 	}
 	f.Advance(time.Minute)
-	f.serve()
-	f.succeeds("alice@acme.example")
-	f.settle()
-	f.provider.Script(down)
-	f.service = here
-	f.succeeds("alice@acme.example")
+	f.restart()
+	f.mustSignIn("alice@acme.example")
+	f.flushDocuments()
+	f.provider.Script(providerDown)
+	f.service = firstNode
+	f.mustSignIn("alice@acme.example")
 }
 
-func TestShelf_writesWhatIsNews(t *testing.T) {
+func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
+	f.addAlice(nil)
 	issuer := f.provider.Issuer()
 	seq := func() uint64 {
 		t.Helper()
-		f.settle()
+		f.flushDocuments()
 		return f.FSM.View().Seq()
 	}
 	refresh := func() {
@@ -99,12 +99,12 @@ func TestShelf_writesWhatIsNews(t *testing.T) {
 	}
 	refresh()
 	start := seq()
-	kept, ok := f.FSM.View().Provider(issuer)
-	if !ok || !strings.Contains(kept.Metadata.Text, issuer) || !strings.Contains(kept.Keys.Text, `"keys"`) || kept.Metadata.Fetched == 0 ||
-		kept.Keys.Fetched == 0 {
-		t.Fatalf("the ledger keeps %+v", kept)
+	stored, ok := f.FSM.View().Provider(issuer)
+	if !ok || !strings.Contains(stored.Metadata.Text, issuer) || !strings.Contains(stored.Keys.Text, `"keys"`) || stored.Metadata.Fetched == 0 ||
+		stored.Keys.Fetched == 0 {
+		t.Fatalf("the ledger keeps %+v", stored)
 	}
-	f.serve()
+	f.restart()
 	refresh() // another node, a moment later
 	if got := seq(); got != start {
 		t.Errorf("the same documents were written again: %d after %d", got, start)
@@ -122,14 +122,14 @@ func TestShelf_writesWhatIsNews(t *testing.T) {
 	if got := seq(); got != start+3 {
 		t.Errorf("after a rotation: %d after %d", got, start)
 	}
-	if f.counted("domicile_oidc_endpoints_moved_total") != 0 {
+	if f.counterValue("domicile_oidc_endpoints_moved_total") != 0 {
 		t.Error("an endpoint moved")
 	}
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}})
 	f.Advance(2 * time.Hour)
-	f.serve() // it knows the ledger's copy only
+	f.restart() // it knows the ledger's copy only
 	refresh()
-	if f.counted("domicile_oidc_endpoints_moved_total") != 1 || !strings.Contains(f.logs.String(), "authorization_endpoint") ||
+	if f.counterValue("domicile_oidc_endpoints_moved_total") != 1 || !strings.Contains(f.logs.String(), "authorization_endpoint") ||
 		strings.Contains(f.logs.String(), "foreign.example") || strings.Contains(f.logs.String(), issuer) {
 		t.Errorf("logs %s", f.logs)
 	}
@@ -137,8 +137,8 @@ func TestShelf_writesWhatIsNews(t *testing.T) {
 
 func TestRefreshProviders(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.must(&command.PutConnection{
-		ID: "off", Issuer: "https://off.example", ClientID: "x", ClientSecret: f.seal("x"), ConnectionSettings: f.settings,
+	f.mustApply(&command.PutConnection{
+		ID: "off", Issuer: "https://off.example", ClientID: "x", ClientSecret: f.sealSecret("x"), ConnectionSettings: f.settings,
 	})
 	if err := f.service.RefreshProviders(t.Context()); err != nil {
 		t.Fatal(err)
@@ -147,19 +147,19 @@ func TestRefreshProviders(t *testing.T) {
 		t.Errorf("%d requests", n)
 	}
 	f.Advance(15 * time.Minute)
-	f.provider.Script(down)
+	f.provider.Script(providerDown)
 	if err := f.service.RefreshProviders(t.Context()); err == nil || !strings.Contains(err.Error(), "1 of 1") {
 		t.Errorf("%v", err)
 	}
-	if f.counted("domicile_oidc_provider_refreshes_total") != 2 {
+	if f.counterValue("domicile_oidc_provider_refreshes_total") != 2 {
 		t.Error("not counted")
 	}
-	gone, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := f.service.RefreshProviders(gone); !errors.Is(err, context.Canceled) && err == nil {
+	if err := f.service.RefreshProviders(canceled); !errors.Is(err, context.Canceled) && err == nil {
 		t.Errorf("%v", err)
 	}
-	f.Cut(true)
+	f.SetUnavailable(true)
 	if err := f.service.RefreshProviders(t.Context()); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("%v", err)
 	}
@@ -168,7 +168,7 @@ func TestRefreshProviders(t *testing.T) {
 // TestRun: buffered data is written, and Run ends with its context.
 func TestRun(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
+	f.addAlice(nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() {
@@ -180,7 +180,7 @@ func TestRun(t *testing.T) {
 	}
 	deadline := time.Now().Add(10 * time.Second)
 	for {
-		if kept, ok := f.FSM.View().Provider(f.provider.Issuer()); ok && kept.Keys.Text != "" && kept.Metadata.Text != "" {
+		if stored, ok := f.FSM.View().Provider(f.provider.Issuer()); ok && stored.Keys.Text != "" && stored.Metadata.Text != "" {
 			break
 		}
 		if time.Now().After(deadline) {

@@ -16,18 +16,18 @@ import (
 func (s *Service) metadata(ctx context.Context, issuer string) (*provider.Metadata, *Refusal) {
 	meta, err := s.providers.Metadata(ctx, issuer)
 	if err != nil {
-		return nil, refuse(troubleWith(err), err)
+		return nil, refuse(providerErrorReason(err), err)
 	}
 	return meta, nil
 }
 
-// troubleWith classifies the error from fetching a provider's document.
-func troubleWith(err error) Reason {
-	failed, ok := errors.AsType[*provider.Error](err)
+// providerErrorReason classifies the error from fetching a provider's document.
+func providerErrorReason(err error) Reason {
+	providerErr, ok := errors.AsType[*provider.Error](err)
 	switch {
 	case errors.Is(err, provider.ErrBusy):
 		return ReasonProviderBusy
-	case ok && failed.Trouble != provider.Down:
+	case ok && providerErr.Kind != provider.Unavailable:
 		return ReasonProviderUnreadable
 	default:
 		return ReasonProviderDown
@@ -38,28 +38,28 @@ func troubleWith(err error) Reason {
 // probing could invalidate the code. During the rotation of a client secret or certificate, the other one is tried once if the provider
 // rejects the first.
 func (s *Service) exchange(ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string) (provider.Tokens, *Refusal) {
-	proofs, refusal := s.proofs(ctx, connection, meta)
+	credentials, refusal := s.clientCredentials(ctx, connection, meta)
 	if refusal != nil {
 		return provider.Tokens{}, refusal
 	}
-	if !s.spent.use(t.ID, s.deps.Now()) {
+	if !s.usedCodes.add(t.ID, s.deps.Now()) {
 		return provider.Tokens{}, refuse(ReasonReplayed, nil)
 	}
 	var first *Refusal
-	for try, proof := range s.order.of(connection, proofs) {
+	for attempt, credential := range s.order.reorder(connection, credentials) {
 		tokens, err := s.providers.Exchange(ctx, meta, &provider.Exchange{
-			Code: code, Verifier: t.Verifier, RedirectURI: t.RedirectURI, ClientID: connection.ClientID, Secret: proof.secret,
-			Basic: connection.AuthMethod == directory.AuthBasic, Assertion: proof.assertion,
+			Code: code, Verifier: t.Verifier, RedirectURI: t.RedirectURI, ClientID: connection.ClientID, Secret: credential.secret,
+			Basic: connection.AuthMethod == directory.AuthBasic, Assertion: credential.assertion,
 		})
-		refusal := refusalOfExchange(connection, err)
+		refusal := classifyExchangeError(connection, err)
 		switch {
 		case refusal == nil:
-			s.letIn(ctx, connection, proof, try)
+			s.recordAcceptedCredential(ctx, connection, credential, attempt)
 			return tokens, nil
 		case refusal.Reason == ReasonClientSecret || refusal.Reason == ReasonClientSecretExpired:
 			first = cmp.Or(first, refusal)
-		case refusal.Reason == ReasonExchange && try > 0:
-			s.letIn(ctx, connection, proof, try)
+		case refusal.Reason == ReasonExchange && attempt > 0:
+			s.recordAcceptedCredential(ctx, connection, credential, attempt)
 			return provider.Tokens{}, refuse(ReasonCodeSpent, refusal.Err) // by the try before
 		default:
 			return provider.Tokens{}, refusal
@@ -68,16 +68,16 @@ func (s *Service) exchange(ctx context.Context, connection *directory.Connection
 	return provider.Tokens{}, first
 }
 
-// letIn records which client credential a provider accepted, and logs it if that is not the newest: a secret that its owner has
+// recordAcceptedCredential records which client credential a provider accepted, and logs it if that is not the newest: a secret that its owner has
 // replaced here, or the certificate that expires first.
-func (s *Service) letIn(ctx context.Context, connection *directory.Connection, proof proof, try int) {
-	if try > 0 {
-		s.order.took(connection, proof)
+func (s *Service) recordAcceptedCredential(ctx context.Context, connection *directory.Connection, credential clientCredential, attempt int) {
+	if attempt > 0 {
+		s.order.markAccepted(connection, credential)
 	}
 	id := slog.String("connection", string(connection.ID))
 	switch {
-	case !proof.previous:
-	case proof.assertion == "":
+	case !credential.previous:
+	case credential.assertion == "":
 		s.deps.Metrics.previousSecret.Inc()
 		s.deps.Logger.WarnContext(ctx, "the identity provider takes the previous client secret only", id)
 	default:
@@ -86,18 +86,18 @@ func (s *Service) letIn(ctx context.Context, connection *directory.Connection, p
 	}
 }
 
-// refusalOfExchange classifies an error of the token endpoint; nil without one.
-func refusalOfExchange(connection *directory.Connection, err error) *Refusal {
+// classifyExchangeError classifies an error of the token endpoint; nil without one.
+func classifyExchangeError(connection *directory.Connection, err error) *Refusal {
 	if err == nil {
 		return nil
 	}
-	refused, ok := errors.AsType[*provider.Error](err)
+	providerErr, ok := errors.AsType[*provider.Error](err)
 	switch {
-	case !ok || refused.Trouble != provider.Refused:
-		return refuse(troubleWith(err), err)
-	case idp.Of(connection.Issuer).Failure(refused.Words) == idp.FailureSecretExpired:
+	case !ok || providerErr.Kind != provider.Rejected:
+		return refuse(providerErrorReason(err), err)
+	case idp.ByIssuer(connection.Issuer).ClassifyError(providerErr.Description) == idp.FailureSecretExpired:
 		return refuse(ReasonClientSecretExpired, err)
-	case refused.Code == "invalid_client", refused.Status == http.StatusUnauthorized: // some providers send another code for this, or none
+	case providerErr.Code == "invalid_client", providerErr.Status == http.StatusUnauthorized: // some providers send another code for this, or none
 		return refuse(ReasonClientSecret, err)
 	default:
 		return refuse(ReasonExchange, err)

@@ -12,43 +12,43 @@ import (
 	"domicile/oidc/provider"
 )
 
-// TestFlow_rotation: while a client secret is being replaced, the one that the provider still has is good enough.
-func TestFlow_rotation(t *testing.T) {
+// TestFlow_fallsBackToPreviousSecret: while a client secret is being replaced, the one that the provider still has is good enough.
+func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 	const previous = "domicile_oidc_previous_secret_total"
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.connect("a newer secret", flowSecret)
-	f.succeeds("alice@acme.example")
-	if f.counted(previous) != 1 || !strings.Contains(f.logs.String(), `"connection":"connection"`) || strings.Contains(f.logs.String(), "secret\"") {
-		t.Errorf("counted %v, logs %s", f.counted(previous), f.logs)
+	f.addAlice(nil)
+	f.putConnection("a newer secret", flowSecret)
+	f.mustSignIn("alice@acme.example")
+	if f.counterValue(previous) != 1 || !strings.Contains(f.logs.String(), `"connection":"connection"`) || strings.Contains(f.logs.String(), "secret\"") {
+		t.Errorf("counted %v, logs %s", f.counterValue(previous), f.logs)
 	}
 	if n := f.provider.Count(oidctest.EndpointToken); n != 2 {
 		t.Errorf("%d requests to the token endpoint", n)
 	}
-	f.succeeds("alice@acme.example")
+	f.mustSignIn("alice@acme.example")
 	if n := f.provider.Count(oidctest.EndpointToken); n != 3 {
 		t.Errorf("%d requests: the secret that works does not come first", n)
 	}
 	// The provider has the new one at last.
 	f.provider.SetClient(oidctest.Client{ID: "client", Secret: "a newer secret"})
-	f.succeeds("alice@acme.example")
+	f.mustSignIn("alice@acme.example")
 	f.provider.ResetRequests()
-	f.succeeds("alice@acme.example")
-	if n := f.provider.Count(oidctest.EndpointToken); n != 1 || f.counted(previous) != 2 {
-		t.Errorf("%d requests, counted %v", n, f.counted(previous))
+	f.mustSignIn("alice@acme.example")
+	if n := f.provider.Count(oidctest.EndpointToken); n != 1 || f.counterValue(previous) != 2 {
+		t.Errorf("%d requests, counted %v", n, f.counterValue(previous))
 	}
 	f.provider.SetClient(oidctest.Client{ID: "client", Secret: "a third one"})
-	f.fails("alice@acme.example", ReasonClientSecret)
+	f.wantSignInRefused("alice@acme.example", ReasonClientSecret)
 	f.provider.ResetRequests()
-	f.connect("wrong", "")
-	f.fails("alice@acme.example", ReasonClientSecret)
+	f.putConnection("wrong", "")
+	f.wantSignInRefused("alice@acme.example", ReasonClientSecret)
 	if n := f.provider.Count(oidctest.EndpointToken); n != 1 {
 		t.Errorf("%d requests with one secret", n)
 	}
 }
 
 // Which of two secrets a provider takes is known without a sign-in; one that does not say takes both.
-func TestRefuses(t *testing.T) {
+func TestRejectsSecrets(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	for name, c := range map[string]struct {
 		newest, previous string
@@ -62,63 +62,63 @@ func TestRefuses(t *testing.T) {
 		"the only one works":    {flowSecret, "", nil, false, false},
 		"the provider is silly": {"wrong", flowSecret, []oidctest.Fault{oidctest.TokenClient}, true, true},
 	} {
-		f.connect(c.newest, c.previous)
+		f.putConnection(c.newest, c.previous)
 		f.provider.Script(oidctest.Faults{Lasting: c.faults})
 		o, _ := f.ledger.FSM.View().Organization(acme)
-		held, _ := o.Connection(connection)
-		if newest, all := f.service.Refuses(t.Context(), held); newest != c.wantNewest || all != c.all {
+		conn, _ := o.Connection(connection)
+		if newest, all := f.service.RejectsSecrets(t.Context(), conn); newest != c.wantNewest || all != c.all {
 			t.Errorf("%s: newest %v, all %v", name, newest, all)
 		}
 	}
 }
 
-// TestFlow_rotationBurnsCode: a provider that spends the code on a client that it does not let in costs one sign-in, not all.
-func TestFlow_rotationBurnsCode(t *testing.T) {
+// TestFlow_remembersWorkingSecretAfterCodeIsInvalidated: a provider that spends the code on a client that it does not let in costs one sign-in, not all.
+func TestFlow_remembersWorkingSecretAfterCodeIsInvalidated(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.connect("a newer secret", flowSecret)
-	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeBurnt}})
-	f.fails("alice@acme.example", ReasonCodeSpent)
+	f.addAlice(nil)
+	f.putConnection("a newer secret", flowSecret)
+	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeBurned}})
+	f.wantSignInRefused("alice@acme.example", ReasonCodeSpent)
 	if ReasonCodeSpent.Class() != ClassExpired {
 		t.Error("the person is not told to start again")
 	}
-	f.succeeds("alice@acme.example")
-	f.serve() // another node learns it for itself
-	f.fails("alice@acme.example", ReasonCodeSpent)
-	f.succeeds("alice@acme.example")
+	f.mustSignIn("alice@acme.example")
+	f.restart() // another node learns it for itself
+	f.wantSignInRefused("alice@acme.example", ReasonCodeSpent)
+	f.mustSignIn("alice@acme.example")
 }
 
-// TestFlow_rotationNeedsRefusal: the second secret is for a provider that refuses the first, not for one that is down or
+// TestFlow_triesPreviousSecretOnlyAfterRejection: the second secret is for a provider that refuses the first, not for one that is down or
 // refuses the code.
-func TestFlow_rotationNeedsRefusal(t *testing.T) {
+func TestFlow_triesPreviousSecretOnlyAfterRejection(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.connect(flowSecret, "the old one")
+	f.addAlice(nil)
+	f.putConnection(flowSecret, "the old one")
 	for fault, want := range map[oidctest.Fault]Reason{
 		oidctest.TokenFails: ReasonProviderDown, oidctest.TokenError: ReasonExchange,
 	} {
 		f.provider.ResetRequests()
 		f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
-		f.fails("alice@acme.example", want)
+		f.wantSignInRefused("alice@acme.example", want)
 		if n := f.provider.Count(oidctest.EndpointToken); n != 1 {
 			t.Errorf("%s: %d requests", fault, n)
 		}
 	}
 }
 
-func TestProofOrder_bound(t *testing.T) {
-	order := newProofOrder()
-	for i := range 3 * maxProofOrders {
-		order.took(&directory.Connection{ID: directory.ConnectionID(fmt.Sprint(i))}, proof{previous: true})
+func TestCredentialOrder_limitsSize(t *testing.T) {
+	order := newCredentialOrder()
+	for i := range 3 * maxCredentialOrders {
+		order.markAccepted(&directory.Connection{ID: directory.ConnectionID(fmt.Sprint(i))}, clientCredential{previous: true})
 	}
-	if len(order.taken) > maxProofOrders {
-		t.Errorf("%d connections are remembered", len(order.taken))
+	if len(order.accepted) > maxCredentialOrders {
+		t.Errorf("%d connections are remembered", len(order.accepted))
 	}
 }
 
-func TestRefusalOfExchange(t *testing.T) {
-	answer := func(status int, code, description string) error {
-		return fmt.Errorf("exchange: %w", &provider.Error{Trouble: provider.Refused, Status: status, Code: code, Words: description})
+func TestClassifyExchangeError(t *testing.T) {
+	tokenErr := func(status int, code, description string) error {
+		return fmt.Errorf("exchange: %w", &provider.Error{Kind: provider.Rejected, Status: status, Code: code, Description: description})
 	}
 	const entra = "https://login.microsoftonline.com/7a9b1c1e-0000-4000-8000-000000000001/v2.0"
 	for _, test := range []struct {
@@ -126,30 +126,30 @@ func TestRefusalOfExchange(t *testing.T) {
 		err    error
 		want   Reason
 	}{
-		{entra, answer(401, "invalid_client", "AADSTS7000222: The provided client secret keys for app are expired."), ReasonClientSecretExpired},
-		{entra, answer(401, "invalid_client", "AADSTS7000215: Invalid client secret provided."), ReasonClientSecret},
-		{testIssuer, answer(401, "invalid_client", "AADSTS7000222: copied"), ReasonClientSecret},
-		{testIssuer, answer(400, "invalid_client", ""), ReasonClientSecret},
-		{testIssuer, answer(401, "unauthorized_client", "Invalid client or Invalid client credentials"), ReasonClientSecret},
-		{testIssuer, answer(401, "", ""), ReasonClientSecret},
-		{testIssuer, answer(400, "invalid_grant", ""), ReasonExchange},
-		{testIssuer, &provider.Error{Trouble: provider.Down, Status: 429}, ReasonProviderDown},
-		{testIssuer, &provider.Error{Trouble: provider.Unreadable, Status: 200}, ReasonProviderUnreadable},
+		{entra, tokenErr(401, "invalid_client", "AADSTS7000222: The provided client secret keys for app are expired."), ReasonClientSecretExpired},
+		{entra, tokenErr(401, "invalid_client", "AADSTS7000215: Invalid client secret provided."), ReasonClientSecret},
+		{testIssuer, tokenErr(401, "invalid_client", "AADSTS7000222: copied"), ReasonClientSecret},
+		{testIssuer, tokenErr(400, "invalid_client", ""), ReasonClientSecret},
+		{testIssuer, tokenErr(401, "unauthorized_client", "Invalid client or Invalid client credentials"), ReasonClientSecret},
+		{testIssuer, tokenErr(401, "", ""), ReasonClientSecret},
+		{testIssuer, tokenErr(400, "invalid_grant", ""), ReasonExchange},
+		{testIssuer, &provider.Error{Kind: provider.Unavailable, Status: 429}, ReasonProviderDown},
+		{testIssuer, &provider.Error{Kind: provider.InvalidResponse, Status: 200}, ReasonProviderUnreadable},
 		{testIssuer, errors.New("no route"), ReasonProviderDown},
 	} {
-		refusal := refusalOfExchange(&directory.Connection{Issuer: test.issuer}, test.err)
+		refusal := classifyExchangeError(&directory.Connection{Issuer: test.issuer}, test.err)
 		if refusal == nil || refusal.Reason != test.want {
 			t.Errorf("%v: %v, want %s", test.err, refusal, test.want)
 		}
 	}
-	if refusalOfExchange(&directory.Connection{}, nil) != nil {
+	if classifyExchangeError(&directory.Connection{}, nil) != nil {
 		t.Error("no error is a refusal")
 	}
 }
 
-// TestJudgeResponse_providerCodes: a provider's own code is looked for at the beginning of its words, and only in the words
+// TestValidateAuthResponse_recognizesVendorErrorCodes: a provider's own code is looked for at the beginning of its words, and only in the words
 // of a provider that has such codes.
-func TestJudgeResponse_providerCodes(t *testing.T) {
+func TestValidateAuthResponse_recognizesVendorErrorCodes(t *testing.T) {
 	entra := &provider.Metadata{Issuer: "https://sts.windows.net/7a9b1c1e-0000-4000-8000-000000000001/"}
 	for _, test := range []struct {
 		meta        *provider.Metadata
@@ -163,7 +163,7 @@ func TestJudgeResponse_providerCodes(t *testing.T) {
 		{&provider.Metadata{Issuer: testIssuer}, "AADSTS50105: x", ReasonProviderRefused},
 		{&provider.Metadata{Issuer: "https://acme.okta.com"}, "User is not assigned to the client application.", ReasonProviderNotAssigned},
 	} {
-		refusal := judgeResponse(map[string][]string{
+		refusal := validateAuthResponse(map[string][]string{
 			"error": {"access_denied"}, "error_description": {test.description},
 		}, test.meta, false)
 		if refusal == nil || refusal.Reason != test.want || refusal.Provider != "access_denied" {

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	maxCallback = 8 << 10 // bytes of all parameters
-	maxOpenings = 3       // of a session whose connection is being changed
+	maxCallback     = 8 << 10 // bytes of all parameters
+	maxOpenAttempts = 3       // of a session whose connection is being changed
 )
 
 // Callback is what a browser brought back.
@@ -46,13 +46,13 @@ type SignedIn struct {
 // The checks are in order of increasing trust; nothing is sent to the provider for a callback that this browser did not start. The
 // error is a *Refusal. The browser's previous session is closed only on success.
 func (s *Service) Finish(ctx context.Context, callback Callback) (SignedIn, error) {
-	done, refusal := s.finish(ctx, callback)
-	s.deps.Metrics.signins.WithLabelValues(outcome(refusal)).Inc()
+	result, refusal := s.finish(ctx, callback)
+	s.deps.Metrics.signins.WithLabelValues(outcomeLabel(refusal)).Inc()
 	if refusal != nil {
-		s.repeat(callback, refusal)
+		s.addRetryInfo(callback, refusal)
 		s.logRefusal(ctx, "sign-in refused", refusal, cmp.Or(refusal.Connection, callback.Connection))
 		s.recordRefusal(ctx, refusal, callback.Connection, directory.SignIn{
-			Way: directory.WayProvider, Agent: AgentOf(callback.UserAgent), Address: callback.Address,
+			Method: directory.SignInProvider, Agent: BrowserFamily(callback.UserAgent), Address: callback.Address,
 		})
 		return SignedIn{}, refusal
 	}
@@ -61,7 +61,7 @@ func (s *Service) Finish(ctx context.Context, callback Callback) (SignedIn, erro
 			_ = s.Close(ctx, cookie.Value) // the browser no longer has it; if this fails, it expires
 		}
 	}
-	return done, nil
+	return result, nil
 }
 
 // TransactionCookie names the cookie of a callback's sign-in, so that it can be deleted whatever the outcome.
@@ -70,25 +70,25 @@ func (s *Service) TransactionCookie(values url.Values) string {
 }
 
 func (s *Service) finish(ctx context.Context, callback Callback) (SignedIn, *Refusal) {
-	if !wellFormed(callback.Values) {
+	if !isWellFormedCallback(callback.Values) {
 		return SignedIn{}, refuse(ReasonRequest, nil)
 	}
-	t, refusal := s.recall(callback)
+	t, refusal := s.loadTransaction(callback)
 	if refusal != nil {
 		return SignedIn{}, refusal
 	}
-	done, refusal := s.finishTransaction(ctx, callback, t)
+	result, refusal := s.finishTransaction(ctx, callback, t)
 	if refusal != nil {
-		refusal.Connection, refusal.ReturnTo, refusal.Spent = t.Connection, t.ReturnTo, s.spent.holds(t.ID)
-		return SignedIn{}, refusal.by(t.Connection)
+		refusal.Connection, refusal.ReturnTo, refusal.CodeUsed = t.Connection, t.ReturnTo, s.usedCodes.contains(t.ID)
+		return SignedIn{}, refusal.withConnection(t.Connection)
 	}
-	s.deps.Logger.InfoContext(ctx, "signed in", slog.String("organization", string(done.Organization)),
-		slog.String("connection", string(t.Connection)), slog.String("session", string(done.Session)))
-	return done, nil
+	s.deps.Logger.InfoContext(ctx, "signed in", slog.String("organization", string(result.Organization)),
+		slog.String("connection", string(t.Connection)), slog.String("session", string(result.Session)))
+	return result, nil
 }
 
 func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *transaction) (SignedIn, *Refusal) {
-	connection, refusal := s.unchanged(ctx, t)
+	connection, refusal := s.revalidateConnection(ctx, t)
 	if refusal != nil {
 		return SignedIn{}, refusal
 	}
@@ -96,51 +96,51 @@ func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *t
 	if refusal != nil {
 		return SignedIn{}, refusal
 	}
-	if refusal := judgeResponse(callback.Values, meta, connection.NamesIssuer); refusal != nil {
+	if refusal := validateAuthResponse(callback.Values, meta, connection.NamesIssuer); refusal != nil {
 		return SignedIn{}, refusal
 	}
 	id, refusal := s.authenticate(ctx, connection, meta, t, callback.Values.Get("code"))
 	if refusal != nil {
 		return SignedIn{}, refusal
 	}
-	if id.at == 0 && t.Fresh { // no auth_time, but the person authenticated for this sign-in
-		id.at = s.deps.Now().Unix()
+	if id.authTime == 0 && t.Fresh { // no auth_time, but the person authenticated for this sign-in
+		id.authTime = s.deps.Now().Unix()
 	}
-	done, refusal := s.enter(ctx, callback, t, connection, &id)
+	result, refusal := s.signInIdentity(ctx, callback, t, connection, &id)
 	if refusal != nil {
-		refusal.address = id.email
+		refusal.logEmail = id.email
 	}
-	return done, refusal
+	return result, refusal
 }
 
-// enter signs in a person whom the provider vouches for, unless the connection is changed meanwhile.
-func (s *Service) enter(ctx context.Context, callback Callback, t *transaction, connection *directory.Connection, id *identity) (SignedIn, *Refusal) {
-	for range maxOpenings {
-		if refusal := s.keepsTo(ctx, connection, id.signed); refusal != nil {
+// signInIdentity signs in a person whom the provider vouches for, unless the connection is changed meanwhile.
+func (s *Service) signInIdentity(ctx context.Context, callback Callback, t *transaction, connection *directory.Connection, id *identity) (SignedIn, *Refusal) {
+	for range maxOpenAttempts {
+		if refusal := s.checkPinnedAlgorithm(ctx, connection, id.signed); refusal != nil {
 			return SignedIn{}, refusal
 		}
-		admitted, refusal := s.admit(ctx, connection, id)
+		resolved, refusal := s.findOrCreateUser(ctx, connection, id)
 		if refusal != nil {
 			return SignedIn{}, refusal
 		}
-		done, refusal := s.open(ctx, opening{
-			connection: connection, transaction: t, identity: id, admission: admitted,
-			agent: AgentOf(callback.UserAgent), address: callback.Address,
+		result, refusal := s.openSession(ctx, sessionParams{
+			connection: connection, transaction: t, identity: id, resolvedUser: resolved,
+			agent: BrowserFamily(callback.UserAgent), address: callback.Address,
 		})
 		if refusal == nil || refusal.Reason != ReasonConnectionChanged {
-			return done, refusal
+			return result, refusal
 		}
 		// The ledger compares the connection's version. The settings that this sign-in depends on may be unchanged; admission is
 		// checked again.
-		if connection, refusal = s.unchanged(ctx, t); refusal != nil {
+		if connection, refusal = s.revalidateConnection(ctx, t); refusal != nil {
 			return SignedIn{}, refusal
 		}
 	}
 	return SignedIn{}, refuse(ReasonConnectionChanged, nil)
 }
 
-// wellFormed refuses what no honest provider sends: a repeated parameter, tokens in the front channel, or too much data.
-func wellFormed(values url.Values) bool {
+// isWellFormedCallback refuses what no honest provider sends: a repeated parameter, tokens in the front channel, or too much data.
+func isWellFormedCallback(values url.Values) bool {
 	size := 0
 	for name, list := range values {
 		for _, value := range list {
@@ -163,10 +163,10 @@ func wellFormed(values url.Values) bool {
 	return values.Get("state") != ""
 }
 
-// recall finds the transaction that this browser began.
-func (s *Service) recall(callback Callback) (*transaction, *Refusal) {
-	given := callback.Values.Get("state")
-	name := s.transactionCookie(given)
+// loadTransaction finds the transaction that this browser began.
+func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
+	stateParam := callback.Values.Get("state")
+	name := s.transactionCookie(stateParam)
 	value, found := "", false
 	for _, cookie := range callback.Cookies {
 		if cookie.Name == name {
@@ -181,26 +181,26 @@ func (s *Service) recall(callback Callback) (*transaction, *Refusal) {
 	if err != nil {
 		return nil, refuse(ReasonTransactionInvalid, err)
 	}
-	if t.expired(s.deps.Now()) {
-		return nil, refuse(ReasonTransactionExpired, nil).by(t.Connection)
+	if t.isExpired(s.deps.Now()) {
+		return nil, refuse(ReasonTransactionExpired, nil).withConnection(t.Connection)
 	}
-	if subtle.ConstantTimeCompare([]byte(t.State), []byte(given)) != 1 {
-		return nil, refuse(ReasonTransactionInvalid, nil).by(t.Connection)
+	if subtle.ConstantTimeCompare([]byte(t.State), []byte(stateParam)) != 1 {
+		return nil, refuse(ReasonTransactionInvalid, nil).withConnection(t.Connection)
 	}
 	// The callback must arrive at the requested redirect URI, whether it is the connection's own or the shared one.
-	called := s.deps.Region.SharedRedirectURI()
+	redirectURI := s.deps.Region.SharedRedirectURI()
 	if callback.Connection != "" {
-		called = s.deps.Region.OwnRedirectURI(callback.Connection)
+		redirectURI = s.deps.Region.OwnRedirectURI(callback.Connection)
 	}
-	if t.RedirectURI != called {
-		return nil, refuse(ReasonOtherConnection, nil).by(t.Connection)
+	if t.RedirectURI != redirectURI {
+		return nil, refuse(ReasonOtherConnection, nil).withConnection(t.Connection)
 	}
 	return t, nil
 }
 
-// unchanged returns the transaction's connection if its relevant settings are the same as at the start, and the transaction is still
+// revalidateConnection returns the transaction's connection if its relevant settings are the same as at the start, and the transaction is still
 // unused. The ledger checks both again; checking here avoids a useless code exchange.
-func (s *Service) unchanged(ctx context.Context, t *transaction) (*directory.Connection, *Refusal) {
+func (s *Service) revalidateConnection(ctx context.Context, t *transaction) (*directory.Connection, *Refusal) {
 	// Confirmed, because another node may have begun, or finished, this sign-in; and because a node that is cut off must
 	// not use up the code.
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
@@ -212,27 +212,27 @@ func (s *Service) unchanged(ctx context.Context, t *transaction) (*directory.Con
 	}
 	connection, ok := view.Connection(t.Connection)
 	// A test's connection is created again at its end, so it differs from the one at its start.
-	if !ok || !connection.Enabled || s.trial == nil && !t.begunThrough(connection) || connection.Issuer != t.Issuer ||
+	if !ok || !connection.Enabled || s.test == nil && !t.matchesConnection(connection) || connection.Issuer != t.Issuer ||
 		t.RedirectURI != s.deps.Region.RedirectURI(connection) {
 		return nil, refuse(ReasonConnectionChanged, nil)
 	}
-	if !planned(view, connection) {
+	if !planAllowsSignIn(view, connection) {
 		return nil, refuse(ReasonPlan, nil)
 	}
 	return connection, nil
 }
 
-// judgeResponse checks the issuer of a response (RFC 9207 §2.4) before its content. A provider that is required to identify itself
+// validateAuthResponse checks the issuer of a response (RFC 9207 §2.4) before its content. A provider that is required to identify itself
 // cannot opt out by no longer announcing it.
-func judgeResponse(values url.Values, meta *provider.Metadata, bound bool) *Refusal {
+func validateAuthResponse(values url.Values, meta *provider.Metadata, requireIssuer bool) *Refusal {
 	issuer := values.Get("iss")
-	if (values.Has("iss") || meta.SendsIssuer || bound) && issuer != meta.Issuer {
+	if (values.Has("iss") || meta.SendsIssuer || requireIssuer) && issuer != meta.Issuer {
 		return refuse(ReasonResponseIssuer, nil)
 	}
 	if values.Has("error") {
-		failure := idp.Of(meta.Issuer).Failure(values.Get("error_description"))
-		refusal := refuse(failures[failure], nil)
-		refusal.Provider = knownError(values.Get("error"))
+		failure := idp.ByIssuer(meta.Issuer).ClassifyError(values.Get("error_description"))
+		refusal := refuse(failureReasons[failure], nil)
+		refusal.Provider = sanitizeErrorCode(values.Get("error"))
 		return refusal
 	}
 	if values.Get("code") == "" {
@@ -243,41 +243,41 @@ func judgeResponse(values url.Values, meta *provider.Metadata, bound bool) *Refu
 
 // authenticate exchanges the code and verifies the tokens.
 func (s *Service) authenticate(ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string) (identity, *Refusal) {
-	p := s.providers.Of(connection.Issuer)
-	leave, ok := p.Enter()
+	p := s.providers.Provider(connection.Issuer)
+	release, ok := p.TryAcquire()
 	if !ok {
 		return identity{}, refuse(ReasonProviderBusy, nil)
 	}
-	defer leave()
+	defer release()
 	tokens, refusal := s.exchange(ctx, connection, meta, t, code)
 	if refusal != nil {
 		return identity{}, refusal
 	}
-	meta = announcement(ctx, p, connection, meta, tokens.ID)
-	claims, alg, refusal := s.verifyToken(ctx, p, tokens.ID, expectation{
+	meta = metadataForToken(ctx, p, connection, meta, tokens.ID)
+	claims, alg, refusal := s.verifyToken(ctx, p, tokens.ID, tokenExpectations{
 		issuer: t.Issuer, clientID: connection.ClientID, nonce: t.Nonce, algorithms: meta.Algorithms,
-		started: t.started(), accessToken: tokens.Access, code: code,
-		maxAge: connection.MaxAge, contexts: connection.ACRValues,
+		started: t.startTime(), accessToken: tokens.Access, code: code,
+		maxAge: connection.MaxAge, acrValues: connection.ACRValues,
 	})
 	if refusal != nil {
 		return identity{}, refusal
 	}
-	s.trial.saw(claims)
-	peculiar := profileOf(connection)
-	id := identityOf(claims, peculiar)
+	s.test.recordClaims(claims)
+	profile := providerProfile(connection)
+	id := identityFromClaims(claims, profile)
 	id.issuer = connection.Issuer
-	id.signed, id.measures = signature{alg, meta.Algorithms}, clockOf(claims, s.deps.Now())
+	id.signed, id.measures = signingInfo{alg, meta.Algorithms}, formatClockOffset(claims, s.deps.Now())
 	if meta.EndSessionEndpoint != "" {
 		id.token = tokens.ID
 	}
-	if meta.UserinfoEndpoint != "" && tokens.Access != "" && !id.complete() {
-		id.more = &userinfo{meta, tokens.Access, peculiar}
+	if meta.UserinfoEndpoint != "" && tokens.Access != "" && !id.isComplete() {
+		id.userinfo = &userinfoRequest{meta, tokens.Access, profile}
 	}
 	return id, nil
 }
 
-// knownError keeps an error code of OAuth 2.0 (RFC 6749 §4.1.2.1) or OpenID Connect (Core §3.1.2.6); all else is "other".
-func knownError(code string) string {
+// sanitizeErrorCode keeps an error code of OAuth 2.0 (RFC 6749 §4.1.2.1) or OpenID Connect (Core §3.1.2.6); all else is "other".
+func sanitizeErrorCode(code string) string {
 	switch code {
 	case "access_denied", "invalid_request", "unauthorized_client", "unsupported_response_type", "invalid_scope",
 		"server_error", "temporarily_unavailable", "interaction_required", "login_required", "account_selection_required",
@@ -288,8 +288,8 @@ func knownError(code string) string {
 	}
 }
 
-// failures maps the errors that providers describe in their own words to our reasons.
-var failures = map[idp.Failure]Reason{
+// failureReasons maps the errors that providers describe in their own words to our reasons.
+var failureReasons = map[idp.Failure]Reason{
 	idp.FailureUnknown:       ReasonProviderRefused,
 	idp.FailureNotAssigned:   ReasonProviderNotAssigned,
 	idp.FailureAccount:       ReasonProviderAccount,

@@ -24,17 +24,17 @@ import (
 // of answering them.
 type flow struct {
 	*ledger
-	t        *testing.T
-	ring     *seal.Keyring
-	logs     *bytes.Buffer
-	metrics  *Metrics
-	registry *prometheus.Registry
-	hall     *httptest.Server
-	provider *oidctest.Provider
-	service  *Service
-	settings directory.ConnectionSettings // of the connection
-	came     chan Callback
-	drift    time.Duration // of the provider's clock
+	t         *testing.T
+	ring      *seal.Keyring
+	logs      *bytes.Buffer
+	metrics   *Metrics
+	registry  *prometheus.Registry
+	server    *httptest.Server
+	provider  *oidctest.Provider
+	service   *Service
+	settings  directory.ConnectionSettings // of the connection
+	callbacks chan Callback
+	drift     time.Duration // of the provider's clock
 }
 
 const (
@@ -45,14 +45,14 @@ const (
 
 func newFlow(t *testing.T, level uint64) *flow {
 	t.Helper()
-	f := &flow{ledger: newLedger(t), t: t, ring: seal.GenerateKeyring(), logs: new(bytes.Buffer), came: make(chan Callback, 1)}
+	f := &flow{ledger: newLedger(t), t: t, ring: seal.GenerateKeyring(), logs: new(bytes.Buffer), callbacks: make(chan Callback, 1)}
 	f.settings.AuthMethod = directory.AuthBasic
 	if level > 1 {
-		f.must(&command.RaiseLevel{Level: level})
+		f.mustApply(&command.RaiseLevel{Level: level})
 	}
-	f.hall = httptest.NewServer(http.HandlerFunc(f.receive))
-	t.Cleanup(f.hall.Close)
-	f.serve()
+	f.server = httptest.NewServer(http.HandlerFunc(f.handleRequest))
+	t.Cleanup(f.server.Close)
+	f.restart()
 	var err error
 	f.provider, err = oidctest.New(oidctest.Config{
 		Now: func() time.Time { return f.Now().Add(f.drift) }, Clients: []oidctest.Client{{ID: "client", Secret: flowSecret}},
@@ -61,22 +61,22 @@ func newFlow(t *testing.T, level uint64) *flow {
 		t.Fatal(err)
 	}
 	t.Cleanup(f.provider.Close)
-	f.connect(flowSecret, "")
+	f.putConnection(flowSecret, "")
 	return f
 }
 
-// serve restarts the node: it remembers nothing.
-func (f *flow) serve() {
+// restart restarts the node: it remembers nothing.
+func (f *flow) restart() {
 	f.registry = prometheus.NewRegistry()
 	f.metrics = NewMetrics(f.registry)
 	f.service = New(Deps{
-		Proposer: f.ledger, Viewer: f.ledger, Keyring: f.ring, Identity: testIdentity(), HTTP: f.hall.Client(), Now: f.Now,
-		Region: directory.Region{ID: "eu", LoginURL: f.hall.URL + "/login"}, Dev: true, Metrics: f.metrics,
+		Proposer: f.ledger, Viewer: f.ledger, Keyring: f.ring, Identity: testIdentity(), HTTP: f.server.Client(), Now: f.Now,
+		Region: directory.Region{ID: "eu", LoginURL: f.server.URL + "/login"}, Dev: true, Metrics: f.metrics,
 		Logger: slog.New(slog.NewJSONHandler(f.logs, nil)),
 	})
 }
 
-func (f *flow) receive(w http.ResponseWriter, r *http.Request) {
+func (f *flow) handleRequest(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path == "/keys" {
 		keys, err := f.service.ClientKeys(r.Context())
 		if err != nil {
@@ -89,26 +89,26 @@ func (f *flow) receive(w http.ResponseWriter, r *http.Request) {
 	_ = r.ParseForm()
 	id := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, "/signin-oidc"), "/")
 	select {
-	case f.came <- Callback{Connection: directory.ConnectionID(id), Values: r.Form, UserAgent: flowAgent, Address: "192.0.2.7"}:
+	case f.callbacks <- Callback{Connection: directory.ConnectionID(id), Values: r.Form, UserAgent: flowAgent, Address: "192.0.2.7"}:
 	default:
 		f.t.Error("a browser came back twice")
 	}
 }
 
-// connect writes the connection again, with a secret and the previous one.
-func (f *flow) connect(secret, previous string) {
+// putConnection writes the connection again, with a secret and the previous one.
+func (f *flow) putConnection(secret, previous string) {
 	f.t.Helper()
 	put := &command.PutConnection{
 		ID: connection, Issuer: f.provider.Issuer(), ClientID: "client", Enabled: true, ConnectionSettings: f.settings,
-		ClientSecret: f.seal(secret),
+		ClientSecret: f.sealSecret(secret),
 	}
 	if previous != "" {
-		put.PreviousSecret = f.seal(previous)
+		put.PreviousSecret = f.sealSecret(previous)
 	}
-	f.must(put)
+	f.mustApply(put)
 }
 
-func (f *flow) seal(secret string) seal.Sealed {
+func (f *flow) sealSecret(secret string) seal.Sealed {
 	f.t.Helper()
 	sealed, err := f.ring.Seal(SecretPlace(testIdentity(), acme, connection), seal.NewSecret(secret))
 	if err != nil {
@@ -117,24 +117,24 @@ func (f *flow) seal(secret string) seal.Sealed {
 	return sealed
 }
 
-// person is somebody at the provider.
-func (f *flow) person(subject, email string, claims map[string]any) {
+// addAccount is somebody at the provider.
+func (f *flow) addAccount(subject, email string, claims map[string]any) {
 	f.provider.AddUser(oidctest.User{
 		Subject: subject, Email: email, EmailVerified: true, Name: "Name of " + subject, Password: flowPassword, Claims: claims,
 	})
 }
 
-// alice is on both sides.
-func (f *flow) alice(claims map[string]any) {
+// addAlice is on both sides.
+func (f *flow) addAlice(claims map[string]any) {
 	f.t.Helper()
-	f.person("sub-alice", "alice@acme.example", claims)
-	if _, there := f.organization().User("alice@acme.example"); !there {
-		f.user(directory.SourceSCIM, "alice@acme.example", "", true, "alice@acme.example")
+	f.addAccount("sub-alice", "alice@acme.example", claims)
+	if _, ok := f.organization().User("alice@acme.example"); !ok {
+		f.addUser(directory.SourceSCIM, "alice@acme.example", "", true, "alice@acme.example")
 	}
 }
 
-// walk begins a sign-in, authenticates at the provider and returns the callback.
-func (f *flow) walk(request StartRequest, email string) (Redirect, Callback) {
+// runUntilCallback begins a sign-in, authenticates at the provider and returns the callback.
+func (f *flow) runUntilCallback(request StartRequest, email string) (Redirect, Callback) {
 	f.t.Helper()
 	redirect, err := f.service.Start(f.t.Context(), request)
 	if err != nil {
@@ -144,7 +144,7 @@ func (f *flow) walk(request StartRequest, email string) (Redirect, Callback) {
 		f.t.Fatal(err)
 	}
 	select {
-	case callback := <-f.came:
+	case callback := <-f.callbacks:
 		callback.Cookies = []*http.Cookie{{Name: redirect.CookieName, Value: redirect.CookieValue}}
 		return redirect, callback
 	default:
@@ -156,32 +156,32 @@ func (f *flow) walk(request StartRequest, email string) (Redirect, Callback) {
 // signIn walks all the way.
 func (f *flow) signIn(email string) (SignedIn, error) {
 	f.t.Helper()
-	_, callback := f.walk(StartRequest{Connection: connection}, email)
+	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, email)
 	return f.service.Finish(f.t.Context(), callback)
 }
 
-// succeeds signs in and returns the session.
-func (f *flow) succeeds(email string) *directory.Session {
+// mustSignIn signs in and returns the session.
+func (f *flow) mustSignIn(email string) *directory.Session {
 	f.t.Helper()
-	done, err := f.signIn(email)
+	result, err := f.signIn(email)
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	session, ok := f.FSM.View().Session(seal.HashToken(done.SessionToken.Reveal()))
+	session, ok := f.FSM.View().Session(seal.HashToken(result.SessionToken.Reveal()))
 	if !ok {
 		f.t.Fatal("there is no session")
 	}
 	return session
 }
 
-// fails signs in and wants a reason.
-func (f *flow) fails(email string, want Reason) {
+// wantSignInRefused signs in and wants a reason.
+func (f *flow) wantSignInRefused(email string, want Reason) {
 	f.t.Helper()
 	_, err := f.signIn(email)
-	f.refused(err, want)
+	f.wantRefusal(err, want)
 }
 
-func (f *flow) refused(err error, want Reason) {
+func (f *flow) wantRefusal(err error, want Reason) {
 	f.t.Helper()
 	refusal, ok := err.(*Refusal)
 	if !ok || refusal.Reason != want {
@@ -189,8 +189,8 @@ func (f *flow) refused(err error, want Reason) {
 	}
 }
 
-// settle writes what waits to be kept.
-func (f *flow) settle() { f.service.providers.Flush(context.Background()) }
+// flushDocuments writes what waits to be kept.
+func (f *flow) flushDocuments() { f.service.providers.Flush(context.Background()) }
 
 func (f *flow) organization() *state.Organization {
 	o, ok := f.FSM.View().Organization(acme)
@@ -200,8 +200,8 @@ func (f *flow) organization() *state.Organization {
 	return o
 }
 
-// counted returns the sum of a counter's series.
-func (f *flow) counted(name string) (sum float64) {
+// counterValue returns the sum of a counter's series.
+func (f *flow) counterValue(name string) (sum float64) {
 	f.t.Helper()
 	families, err := f.registry.Gather()
 	if err != nil {
@@ -217,26 +217,26 @@ func (f *flow) counted(name string) (sum float64) {
 	return sum
 }
 
-func queryOf(t *testing.T, address string) url.Values {
+func parseQuery(t *testing.T, rawURL string) url.Values {
 	t.Helper()
-	u, err := url.Parse(address)
+	u, err := url.Parse(rawURL)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return u.Query()
 }
 
-// TestFlow_choices: the connection's settings are requested, and the response is checked against them.
-func TestFlow_choices(t *testing.T) {
+// TestFlow_appliesConnectionSettings: the connection's settings are requested, and the response is checked against them.
+func TestFlow_appliesConnectionSettings(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.settings = directory.ConnectionSettings{
 		AuthMethod: directory.AuthPost, ResponseMode: directory.ResponseFormPost, Prompt: "login", MaxAge: 300,
 		ACRValues: []string{"phr", "phrh"}, Scopes: []string{"groups", "email"},
 	}
-	f.connect(flowSecret, "")
-	f.alice(map[string]any{"acr": "phrh"})
-	redirect, callback := f.walk(StartRequest{Connection: connection, Email: "alice@acme.example"}, "alice@acme.example")
-	query := queryOf(t, redirect.URL)
+	f.putConnection(flowSecret, "")
+	f.addAlice(map[string]any{"acr": "phrh"})
+	redirect, callback := f.runUntilCallback(StartRequest{Connection: connection, Email: "alice@acme.example"}, "alice@acme.example")
+	query := parseQuery(t, redirect.URL)
 	for name, want := range map[string]string{
 		"response_type": "code", "response_mode": "form_post", "prompt": "login", "max_age": "300", "acr_values": "phr phrh",
 		"scope": "openid profile email groups", "login_hint": "alice@acme.example", "code_challenge_method": "S256",
@@ -248,11 +248,11 @@ func TestFlow_choices(t *testing.T) {
 	if !redirect.CrossSite {
 		t.Error("the cookie would not come with a form of another site")
 	}
-	done, err := f.service.Finish(t.Context(), callback)
+	result, err := f.service.Finish(t.Context(), callback)
 	if err != nil {
 		t.Fatal(err)
 	}
-	session, _ := f.FSM.View().Session(seal.HashToken(done.SessionToken.Reveal()))
+	session, _ := f.FSM.View().Session(seal.HashToken(result.SessionToken.Reveal()))
 	if session.ProviderSID == "" || session.Context != "phrh" || strings.Join(session.Methods, " ") != "pwd" ||
 		session.Authed == 0 || session.Subject != "sub-alice" || session.Agent != "Firefox on Linux" || session.Address != "192.0.2.7" {
 		t.Errorf("the session keeps %+v", session)
@@ -260,22 +260,22 @@ func TestFlow_choices(t *testing.T) {
 
 	for _, fault := range []oidctest.Fault{oidctest.AuthTimeMissing, oidctest.AuthTimeOld} {
 		f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
-		f.fails("alice@acme.example", ReasonTokenAuthTime)
+		f.wantSignInRefused("alice@acme.example", ReasonTokenAuthTime)
 	}
 	f.provider.Script(oidctest.Faults{})
 	for _, acr := range []any{"phr2", "", nil, []string{"phr"}, 2} {
-		f.alice(map[string]any{"acr": acr})
-		f.fails("alice@acme.example", ReasonTokenContext)
+		f.addAlice(map[string]any{"acr": acr})
+		f.wantSignInRefused("alice@acme.example", ReasonTokenContext)
 	}
-	f.alice(nil)
-	f.fails("alice@acme.example", ReasonTokenContext)
+	f.addAlice(nil)
+	f.wantSignInRefused("alice@acme.example", ReasonTokenContext)
 }
 
-func TestFlow_choicesByDefault(t *testing.T) {
+func TestFlow_omitsOptionalParametersByDefault(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(map[string]any{"auth_time": f.Now().Add(-1000 * 3600e9).Unix()})
-	redirect, _ := f.walk(StartRequest{Connection: connection}, "alice@acme.example")
-	query := queryOf(t, redirect.URL)
+	f.addAlice(map[string]any{"auth_time": f.Now().Add(-1000 * 3600e9).Unix()})
+	redirect, _ := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
+	query := parseQuery(t, redirect.URL)
 	for _, name := range []string{"response_mode", "prompt", "max_age", "acr_values", "login_hint"} {
 		if query.Has(name) {
 			t.Errorf("%s=%q is sent", name, query.Get(name))
@@ -284,7 +284,7 @@ func TestFlow_choicesByDefault(t *testing.T) {
 	if redirect.CrossSite {
 		t.Error("the cookie is for other sites too")
 	}
-	f.succeeds("alice@acme.example")
+	f.mustSignIn("alice@acme.example")
 }
 
 func TestLoginHint(t *testing.T) {
@@ -309,51 +309,51 @@ func TestLoginHint(t *testing.T) {
 	}
 }
 
-// TestFlow_oldLedger: while a region is being upgraded people sign in, and nothing is written that an older node could not
+// TestFlow_worksAtFirstLedgerLevel: while a region is being upgraded people sign in, and nothing is written that an older node could not
 // apply.
-func TestFlow_oldLedger(t *testing.T) {
+func TestFlow_worksAtFirstLedgerLevel(t *testing.T) {
 	f := newFlow(t, 1)
-	f.Before(func(c command.Command) error {
+	f.BeforeApply(func(c command.Command) error {
 		if _, level := c.EncodeWithLevel(); level > 1 {
 			t.Errorf("a command of level %d was proposed", level)
 		}
 		return nil
 	})
-	f.alice(nil)
-	_, callback := f.walk(StartRequest{Connection: connection}, "alice@acme.example")
+	f.addAlice(nil)
+	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	if _, err := f.service.Finish(t.Context(), callback); err != nil {
 		t.Fatal(err)
 	}
 	f.Advance(2 * 60e9)
-	f.succeeds("alice@acme.example")
-	f.service.writeTouches(t.Context())
-	f.settle()
+	f.mustSignIn("alice@acme.example")
+	f.service.flushTouches(t.Context())
+	f.flushDocuments()
 }
 
-// TestFlow_initiated: a provider may begin a sign-in; which one is told by the connection, or by an issuer of one only.
-func TestFlow_initiated(t *testing.T) {
+// TestFlow_supportsProviderInitiatedSignIn: a provider may begin a sign-in; which one is told by the connection, or by an issuer of one only.
+func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	redirect, callback := f.walk(StartRequest{
+	f.addAlice(nil)
+	redirect, callback := f.runUntilCallback(StartRequest{
 		Issuer: f.provider.Issuer(), LoginHint: "00u1", ReturnTo: "/target", Email: "x@elsewhere.example",
 	}, "alice@acme.example")
-	if got := queryOf(t, redirect.URL).Get("login_hint"); got != "00u1" {
+	if got := parseQuery(t, redirect.URL).Get("login_hint"); got != "00u1" {
 		t.Errorf("login_hint %q", got)
 	}
-	done, err := f.service.Finish(t.Context(), callback)
-	if err != nil || done.ReturnTo != "/target" {
-		t.Errorf("%q, %v", done.ReturnTo, err)
+	result, err := f.service.Finish(t.Context(), callback)
+	if err != nil || result.ReturnTo != "/target" {
+		t.Errorf("%q, %v", result.ReturnTo, err)
 	}
 	for _, issuer := range []string{f.provider.Issuer() + "/", "https://foreign.example", strings.ToUpper(f.provider.Issuer()), "x"} {
 		_, err := f.service.Start(t.Context(), StartRequest{Issuer: issuer, Email: "alice@acme.example"})
-		f.refused(err, ReasonNoConnection)
+		f.wantRefusal(err, ReasonNoConnection)
 	}
-	f.must(&command.PutConnection{
-		ID: "second", Issuer: f.provider.Issuer(), ClientID: "another client", ClientSecret: f.seal("x"), Enabled: true,
+	f.mustApply(&command.PutConnection{
+		ID: "second", Issuer: f.provider.Issuer(), ClientID: "another client", ClientSecret: f.sealSecret("x"), Enabled: true,
 		ConnectionSettings: f.settings,
 	})
 	_, err = f.service.Start(t.Context(), StartRequest{Issuer: f.provider.Issuer()})
-	f.refused(err, ReasonNoConnection)
+	f.wantRefusal(err, ReasonNoConnection)
 	if _, err := f.service.Start(t.Context(), StartRequest{Connection: connection, Issuer: f.provider.Issuer()}); err != nil {
 		t.Errorf("by the connection: %v", err)
 	}
@@ -362,31 +362,31 @@ func TestFlow_initiated(t *testing.T) {
 	_, err = f.service.Finish(t.Context(), Callback{
 		Connection: connection, Values: url.Values{"code": {"code"}, "state": {"state"}, "iss": {f.provider.Issuer()}},
 	})
-	f.refused(err, ReasonTransactionMissing)
+	f.wantRefusal(err, ReasonTransactionMissing)
 	if f.provider.Count(oidctest.EndpointToken) != before {
 		t.Error("an unsolicited code was sent to the provider")
 	}
 }
 
-// TestFlow_sharedRedirect: connections with the shared address come back there and nowhere else, and the others never do.
-func TestFlow_sharedRedirect(t *testing.T) {
+// TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI: connections with the shared address come back there and nowhere else, and the others never do.
+func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	_, own := f.walk(StartRequest{Connection: connection}, "alice@acme.example")
+	f.addAlice(nil)
+	_, own := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	own.Connection = ""
 	_, err := f.service.Finish(t.Context(), own)
-	f.refused(err, ReasonOtherConnection)
+	f.wantRefusal(err, ReasonOtherConnection)
 
 	f.settings.SharedRedirect = true
-	f.connect(flowSecret, "")
-	redirect, shared := f.walk(StartRequest{Connection: connection}, "alice@acme.example")
-	if got := queryOf(t, redirect.URL).Get("redirect_uri"); got != f.hall.URL+"/signin-oidc" || shared.Connection != "" {
+	f.putConnection(flowSecret, "")
+	redirect, shared := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
+	if got := parseQuery(t, redirect.URL).Get("redirect_uri"); got != f.server.URL+"/signin-oidc" || shared.Connection != "" {
 		t.Errorf("redirect URI %q, came back to %q", got, shared.Connection)
 	}
-	elsewhere := shared
-	elsewhere.Connection = connection
-	_, err = f.service.Finish(t.Context(), elsewhere)
-	f.refused(err, ReasonOtherConnection)
+	misdirected := shared
+	misdirected.Connection = connection
+	_, err = f.service.Finish(t.Context(), misdirected)
+	f.wantRefusal(err, ReasonOtherConnection)
 	if _, err := f.service.Finish(t.Context(), shared); err != nil {
 		t.Error(err)
 	}
@@ -394,15 +394,15 @@ func TestFlow_sharedRedirect(t *testing.T) {
 		oidctest.ResponseIssMissing: ReasonResponseIssuer, oidctest.ResponseIssWrong: ReasonResponseIssuer,
 	} {
 		f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{fault}})
-		f.fails("alice@acme.example", want)
+		f.wantSignInRefused("alice@acme.example", want)
 	}
 	// The connection's choice changed while somebody was at the provider.
 	f.provider.Script(oidctest.Faults{})
-	_, late := f.walk(StartRequest{Connection: connection}, "alice@acme.example")
+	_, late := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	f.settings.SharedRedirect = false
-	f.connect(flowSecret, "")
+	f.putConnection(flowSecret, "")
 	_, err = f.service.Finish(t.Context(), late)
-	f.refused(err, ReasonConnectionChanged)
+	f.wantRefusal(err, ReasonConnectionChanged)
 	if refusal := err.(*Refusal); refusal.Connection != connection {
 		t.Errorf("another try would be through %q", refusal.Connection)
 	}

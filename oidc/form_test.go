@@ -7,7 +7,7 @@ func FuzzCheckForm(f *testing.F) {
 	f.Add("eyJhbGciOiJub25lIn0.e30.")
 	f.Add("..")
 	f.Fuzz(func(t *testing.T, raw string) {
-		alg, _, refusal := checkForm(raw, []string{"ES256", "RS256"})
+		alg, _, refusal := checkTokenFormat(raw, []string{"ES256", "RS256"})
 		if refusal == nil && alg != "ES256" && alg != "RS256" {
 			t.Errorf("%q passes with %q", raw, alg)
 		}
@@ -15,7 +15,7 @@ func FuzzCheckForm(f *testing.F) {
 }
 
 func FuzzOpenTransaction(f *testing.F) {
-	s := newLedger(f).service()
+	s := newLedger(f).newService()
 	want := &transaction{Format: transactionFormat, Region: "eu", ID: "id"}
 	good, err := s.sealTransaction("name", want)
 	if err != nil {

@@ -24,57 +24,57 @@ type identity struct {
 	domain          string // with shared providers: the organization's domain, else empty
 	shared          bool   // every account in the world has this issuer
 	token           string // the ID token, where the provider takes it as a hint when the person signs out; else empty
-	signed          signature
-	measures        string    // see directory.SignIn
-	more            *userinfo // source of further claims; nil: none, or already asked
+	signed          signingInfo
+	measures        string           // see directory.SignIn
+	userinfo        *userinfoRequest // source of further claims; nil: none, or already asked
 
 	authentication
 }
 
-// userinfo holds the parameters of a userinfo request.
-type userinfo struct {
+// userinfoRequest holds the parameters of a userinfo request.
+type userinfoRequest struct {
 	meta        *provider.Metadata
 	accessToken string
 	profile     *idp.Provider
 }
 
-// profileOf returns the peculiarities of a connection's provider, combined with the owner's settings.
-func profileOf(connection *directory.Connection) *idp.Provider {
-	profile := *idp.Of(connection.Issuer)
+// providerProfile returns the peculiarities of a connection's provider, combined with the owner's settings.
+func providerProfile(connection *directory.Connection) *idp.Provider {
+	profile := *idp.ByIssuer(connection.Issuer)
 	profile.Authoritative = profile.Authoritative || connection.Authoritative
 	return &profile
 }
 
 // authentication is what an ID token says about how and when the person authenticated.
 type authentication struct {
-	sid     string   // the provider's own name of its session
-	methods []string // amr
-	context string   // acr
-	at      int64    // auth_time, unix seconds; 0: absent
-	ends    int64    // session_expiry: the latest end of the provider's session, unix seconds; 0: absent
+	sid           string   // the provider's own name of its session
+	methods       []string // amr
+	context       string   // acr
+	authTime      int64    // auth_time, unix seconds; 0: absent
+	sessionExpiry int64    // session_expiry: the latest end of the provider's session, unix seconds; 0: absent
 }
 
-func authenticationOf(claims claimSet) authentication {
+func authenticationFromClaims(claims claimSet) authentication {
 	var a authentication
-	if sid, ok := claims.text("sid"); ok && len(sid) <= directory.MaxSessionText {
+	if sid, ok := claims.stringClaim("sid"); ok && len(sid) <= directory.MaxSessionText {
 		a.sid = sid // a longer one would be cut, and name no session
 	}
-	a.methods = claims.texts("amr")
-	a.context, _ = claims.text("acr")
-	a.at, _ = claims.seconds("auth_time")
-	a.ends, _ = claims.seconds("session_expiry")
+	a.methods = claims.stringList("amr")
+	a.context, _ = claims.stringClaim("acr")
+	a.authTime, _ = claims.numericDate("auth_time")
+	a.sessionExpiry, _ = claims.numericDate("session_expiry")
 	return a
 }
 
-// identityOf reads a verified ID token.
-func identityOf(claims claimSet, p *idp.Provider) identity {
-	id := identity{authentication: authenticationOf(claims)}
-	id.issuer, _ = claims.text("iss")
-	id.subject, _ = claims.text("sub")
-	id.external, _ = claims.text(p.Immutable)
+// identityFromClaims reads a verified ID token.
+func identityFromClaims(claims claimSet, p *idp.Provider) identity {
+	id := identity{authentication: authenticationFromClaims(claims)}
+	id.issuer, _ = claims.stringClaim("iss")
+	id.subject, _ = claims.stringClaim("sub")
+	id.external, _ = claims.stringClaim(p.Immutable)
 	if p.DomainClaim != "" {
 		id.shared = true
-		id.domain, _ = claims.text(p.DomainClaim)
+		id.domain, _ = claims.stringClaim(p.DomainClaim)
 	}
 	id.readNames(claims)
 	id.readEmail(claims, p)
@@ -83,43 +83,43 @@ func identityOf(claims claimSet, p *idp.Provider) identity {
 
 func (id *identity) readNames(claims claimSet) {
 	for _, name := range []string{"preferred_username", "upn"} {
-		if value, ok := claims.text(name); ok && value != "" {
+		if value, ok := claims.stringClaim(name); ok && value != "" {
 			id.usernames = append(id.usernames, value)
 		}
 	}
 	if id.name == "" {
-		id.name, _ = claims.text("name")
+		id.name, _ = claims.stringClaim("name")
 	}
 }
 
 // readEmail takes the address and its verification status from the same document.
 func (id *identity) readEmail(claims claimSet, p *idp.Provider) {
-	address, ok := claims.text("email")
+	address, ok := claims.stringClaim("email")
 	if !ok || address == "" {
 		return
 	}
-	verified, said := claims.truth("email_verified")
-	if !said && p.VerifiedClaim != "" {
-		verified, said = claims.truth(p.VerifiedClaim)
+	verified, present := claims.boolClaim("email_verified")
+	if !present && p.VerifiedClaim != "" {
+		verified, present = claims.boolClaim(p.VerifiedClaim)
 	}
 	id.email = address
-	id.emailVerified = verified || (!said && p.Authoritative)
-	id.emailDenied = said && !verified
+	id.emailVerified = verified || (!present && p.Authoritative)
+	id.emailDenied = present && !verified
 }
 
-// complete reports whether userinfo has nothing to add.
-func (id *identity) complete() bool { return id.email != "" && len(id.usernames) > 0 }
+// isComplete reports whether userinfo has nothing to add.
+func (id *identity) isComplete() bool { return id.email != "" && len(id.usernames) > 0 }
 
-// askUserinfo adds what the ID token left out (Core §5.3), once. The answer must be about the same subject; it overrides nothing.
-func (s *Service) askUserinfo(ctx context.Context, id *identity) *Refusal {
-	from := id.more
-	id.more = nil
-	leave, ok := s.providers.Of(id.issuer).Enter()
+// fetchUserinfo adds what the ID token left out (Core §5.3), once. The answer must be about the same subject; it overrides nothing.
+func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
+	req := id.userinfo
+	id.userinfo = nil
+	release, ok := s.providers.Provider(id.issuer).TryAcquire()
 	if !ok {
 		return refuse(ReasonProviderBusy, nil)
 	}
-	defer leave()
-	body, err := s.providers.Userinfo(ctx, from.meta, from.accessToken)
+	defer release()
+	body, err := s.providers.Userinfo(ctx, req.meta, req.accessToken)
 	if err != nil {
 		return refuse(ReasonUserinfo, err)
 	}
@@ -127,15 +127,15 @@ func (s *Service) askUserinfo(ctx context.Context, id *identity) *Refusal {
 	if err != nil {
 		return refuse(ReasonUserinfo, &tokenError{size: len(body), cause: err})
 	}
-	if subject, ok := claims.text("sub"); !ok || subject != id.subject {
+	if subject, ok := claims.stringClaim("sub"); !ok || subject != id.subject {
 		return refuse(ReasonUserinfoSubject, errors.New("userinfo is about somebody else"))
 	}
-	s.trial.saw(claims)
+	s.test.recordClaims(claims)
 	if len(id.usernames) == 0 {
 		id.readNames(claims)
 	}
 	if id.email == "" {
-		id.readEmail(claims, from.profile)
+		id.readEmail(claims, req.profile)
 	}
 	return nil
 }

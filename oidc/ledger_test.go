@@ -28,44 +28,44 @@ func testIdentity() state.Identity { return state.Identity{Region: "eu", Cluster
 func newLedger(tb testing.TB) *ledger {
 	tb.Helper()
 	l := &ledger{tb: tb, Ledger: fsmtest.New(tb, testIdentity(), 1)}
-	l.must(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+	l.mustApply(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example", "acme.test"}, RootEmail: "root@acme.example",
 		Profile: directory.ProfileInterop,
 	}})
-	l.must(&command.PutConnection{
+	l.mustApply(&command.PutConnection{
 		ID: connection, Issuer: testIssuer, ClientID: "client", Enabled: true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
 	return l
 }
 
-func (l *ledger) must(p command.Payload) {
+func (l *ledger) mustApply(p command.Payload) {
 	l.tb.Helper()
-	l.Must(acme, p)
+	l.MustApply(acme, p)
 }
 
-// user adds a user whose id is its name.
-func (l *ledger) user(source directory.Source, name, external string, active bool, emails ...string) {
+// addUser adds a user whose id is its name.
+func (l *ledger) addUser(source directory.Source, name, external string, active bool, emails ...string) {
 	l.tb.Helper()
-	l.must(&command.CreateUser{ID: directory.ResourceID(name), Source: source, UserFields: command.UserFields{
+	l.mustApply(&command.CreateUser{ID: directory.ResourceID(name), Source: source, UserFields: command.UserFields{
 		Active: active, UserName: name, UserNameKey: directory.Fold(name), ExternalID: external, Emails: emails, Attributes: "{}",
 	}})
 }
 
-// session signs a user in and returns the cookie.
-func (l *ledger) session(user, subject string) string {
+// openSession signs a user in and returns the cookie.
+func (l *ledger) openSession(user, subject string) string {
 	l.tb.Helper()
 	token, hash := seal.MintToken("dom_eu_session_")
-	held, _ := l.FSM.View().Connection(connection)
-	l.must(&command.OpenSession{
+	conn, _ := l.FSM.View().Connection(connection)
+	l.mustApply(&command.OpenSession{
 		ID: directory.SessionID(seal.NewID()), Hash: hash, User: directory.ResourceID(user), Connection: connection,
-		ConnectionVersion: held.Version, Transaction: seal.HashToken(seal.NewID()), Lifetime: int64(directory.DefaultSessionLifetime),
+		ConnectionVersion: conn.Version, Transaction: seal.HashToken(seal.NewID()), Lifetime: int64(directory.DefaultSessionLifetime),
 		TransactionExpiry: directory.Time(time.Now().Add(time.Hour).UnixMicro()), Issuer: testIssuer, Subject: subject,
 	})
 	return token.Reveal()
 }
 
-func (l *ledger) service() *Service {
+func (l *ledger) newService() *Service {
 	return New(Deps{
 		Proposer: l, Viewer: l, Keyring: seal.GenerateKeyring(), Identity: testIdentity(),
 		Region: directory.Region{ID: "eu", LoginURL: "https://EU.example.com/login"},

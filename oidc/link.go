@@ -9,53 +9,53 @@ import (
 	"domicile/fsm/state"
 )
 
-// whois finds the provisioned user of an identity. With an issuer that all customers share, the account must belong to the
+// matchUser finds the provisioned user of an identity. With an issuer that all customers share, the account must belong to the
 // organization. An existing link then decides, unless the directory contradicts it. Without a link, the strongest hint that matches a
 // user decides, and weaker hints are ignored. Users that the identity cannot claim count as absent; if one is linked to another
 // identity, the owner may want to know.
-func whois(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
+func matchUser(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
 	org := o.Record()
-	if id.shared && !inDomain(org, id.domain) {
+	if id.shared && !isOrganizationDomain(org, id.domain) {
 		return nil, refuse(ReasonForeignAccount, nil) // an account that has left the organization too
 	}
-	named, known := byExternalID(o, id.external)
-	if link, ok := o.Link(connection.ID, id.issuer, id.subject); ok && !(known && outdated(o, link, named)) {
+	byID, found := findByExternalID(o, id.external)
+	if link, ok := o.Link(connection.ID, id.issuer, id.subject); ok && !(found && isStaleLink(o, link, byID)) {
 		user, ok := o.User(link.User)
 		if !ok || user.Source == directory.SourceRoot {
-			return nil, refuse(ReasonLinkConflict, nil).of(link.User)
+			return nil, refuse(ReasonLinkConflict, nil).withUser(link.User)
 		}
-		return active(user)
+		return requireActive(user)
 	}
-	if known {
-		return active(named)
+	if found {
+		return requireActive(byID)
 	}
-	tied := refuse(ReasonNotProvisioned, nil)
-	if user, ok := byName(o, connection, id); ok {
-		if !linkedThrough(o, connection, user) {
-			return active(user)
+	refusal := refuse(ReasonNotProvisioned, nil)
+	if user, ok := findByUserName(o, connection, id); ok {
+		if !hasLinkOnConnection(o, connection, user) {
+			return requireActive(user)
 		}
-		tied = refuse(ReasonLinkConflict, nil).of(user.ID)
+		refusal = refuse(ReasonLinkConflict, nil).withUser(user.ID)
 	}
-	if user, ok := byEmail(o, connection, id); ok {
-		if !linked(o, user) {
-			return active(user)
+	if user, ok := findByEmail(o, connection, id); ok {
+		if !hasAnyLink(o, user) {
+			return requireActive(user)
 		}
-		tied = refuse(ReasonLinkConflict, nil).of(user.ID)
+		refusal = refuse(ReasonLinkConflict, nil).withUser(user.ID)
 	}
-	return nil, tied
+	return nil, refusal
 }
 
-// outdated reports whether a link leads to a different user than the one that the directory identifies by the identity's own
+// isStaleLink reports whether a link leads to a different user than the one that the directory identifies by the identity's own
 // id: to a user who cannot sign in, or to one with another id.
-func outdated(o *state.Organization, link *directory.Link, named *directory.User) bool {
+func isStaleLink(o *state.Organization, link *directory.Link, byID *directory.User) bool {
 	user, ok := o.User(link.User)
-	return link.User != named.ID && (!ok || !user.Active || user.ExternalID != "")
+	return link.User != byID.ID && (!ok || !user.Active || user.ExternalID != "")
 }
 
-// contradicted lists the links that conflict with linking an identity to the user that the directory identifies by the
+// conflictingLinks lists the links that conflict with linking an identity to the user that the directory identifies by the
 // identity's own id: the account was created again at the provider, or now belongs to somebody else.
-func contradicted(o *state.Organization, connection *directory.Connection, id *identity, user *directory.User) []*directory.Link {
-	if named, known := byExternalID(o, id.external); !known || named.ID != user.ID {
+func conflictingLinks(o *state.Organization, connection *directory.Connection, id *identity, user *directory.User) []*directory.Link {
+	if byID, found := findByExternalID(o, id.external); !found || byID.ID != user.ID {
 		return nil
 	}
 	var links []*directory.Link
@@ -70,42 +70,42 @@ func contradicted(o *state.Organization, connection *directory.Connection, id *i
 	return links
 }
 
-// inDomain reports whether a provider names one of the organization's domains. Only letter case is ignored: non-ASCII look-alikes are
+// isOrganizationDomain reports whether a provider names one of the organization's domains. Only letter case is ignored: non-ASCII look-alikes are
 // other names.
-func inDomain(org *directory.Organization, domain string) bool {
+func isOrganizationDomain(org *directory.Organization, domain string) bool {
 	return directory.IsASCII(domain) && slices.Contains(org.Domains, strings.ToLower(domain))
 }
 
-// elsewhere reports whether an address is in a domain of the organization that another connection is for.
-func elsewhere(o *state.Organization, connection *directory.Connection, address string) bool {
+// belongsToOtherConnection reports whether an address is in a domain of the organization that another connection is for.
+func belongsToOtherConnection(o *state.Organization, connection *directory.Connection, address string) bool {
 	domain := emailDomain(address)
-	return slices.Contains(o.Record().Domains, domain) && !o.Authoritative(connection, domain)
+	return slices.Contains(o.Record().Domains, domain) && !o.IsAuthoritative(connection, domain)
 }
 
-func active(user *directory.User) (*directory.User, *Refusal) {
+func requireActive(user *directory.User) (*directory.User, *Refusal) {
 	if !user.Active {
-		return nil, refuse(ReasonInactive, nil).of(user.ID)
+		return nil, refuse(ReasonInactive, nil).withUser(user.ID)
 	}
 	return user, nil
 }
 
-// byExternalID compares texts, never numbers: "7" is not "07". Only SCIM sets the attribute.
-func byExternalID(o *state.Organization, external string) (*directory.User, bool) {
+// findByExternalID compares texts, never numbers: "7" is not "07". Only SCIM sets the attribute.
+func findByExternalID(o *state.Organization, external string) (*directory.User, bool) {
 	if external == "" {
 		return nil, false
 	}
-	return only(o.UsersByExternalID(external), func(u *directory.User) bool { return u.Source == directory.SourceSCIM })
+	return findUnique(o.UsersByExternalID(external), func(u *directory.User) bool { return u.Source == directory.SourceSCIM })
 }
 
-// byName matches the userName of a user that the identity provider itself provisioned. The userName of an invited user is an
+// findByUserName matches the userName of a user that the identity provider itself provisioned. The userName of an invited user is an
 // e-mail address, and proves nothing unless the provider vouches for it. A name equal to the e-mail address of the identity is
 // treated as an address and must pass the checks for addresses, and so must one in a domain that belongs to another connection
 // of the organization. The root user's address never matches.
-func byName(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, bool) {
+func findByUserName(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, bool) {
 	for _, name := range id.usernames {
 		key := directory.Fold(name)
 		if key == "" || key == o.Record().RootEmail || (key == directory.Fold(id.email) && id.emailDenied) ||
-			elsewhere(o, connection, name) {
+			belongsToOtherConnection(o, connection, name) {
 			continue
 		}
 		user, ok := o.UserByName(key)
@@ -120,22 +120,22 @@ func byName(o *state.Organization, connection *directory.Connection, id *identit
 	return nil, false
 }
 
-// byEmail matches an e-mail address that the provider vouches for, in a domain of this organization that belongs to the
+// findByEmail matches an e-mail address that the provider vouches for, in a domain of this organization that belongs to the
 // connection. It must be the userName of a user, or the address of exactly one.
-func byEmail(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, bool) {
+func findByEmail(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, bool) {
 	address := directory.Fold(strings.TrimSpace(id.email))
-	if !id.emailVerified || address == o.Record().RootEmail || !o.Authoritative(connection, emailDomain(id.email)) {
+	if !id.emailVerified || address == o.Record().RootEmail || !o.IsAuthoritative(connection, emailDomain(id.email)) {
 		return nil, false
 	}
-	if user, ok := o.UserByName(address); ok && claimable(user) {
+	if user, ok := o.UserByName(address); ok && isClaimable(user) {
 		return user, true
 	}
-	return only(o.UsersByEmail(address), claimable)
+	return findUnique(o.UsersByEmail(address), isClaimable)
 }
 
-// claimable reports whether an identity may become the user's by a matching name or address at all: anybody but the root
+// isClaimable reports whether an identity may become the user's by a matching name or address at all: anybody but the root
 // user, who signs in by other means, and a user whose address was imported as unverified.
-func claimable(user *directory.User) bool {
+func isClaimable(user *directory.User) bool {
 	switch user.Source {
 	case directory.SourceSCIM, directory.SourceInvited, directory.SourceJIT:
 		return !user.EmailUnverified
@@ -144,9 +144,9 @@ func claimable(user *directory.User) bool {
 	}
 }
 
-// linkedThrough reports whether the user has an identity on this connection already. Then a matching name is not enough for a
+// hasLinkOnConnection reports whether the user has an identity on this connection already. Then a matching name is not enough for a
 // second one: the first may belong to a predecessor.
-func linkedThrough(o *state.Organization, connection *directory.Connection, user *directory.User) bool {
+func hasLinkOnConnection(o *state.Organization, connection *directory.Connection, user *directory.User) bool {
 	for link := range o.LinksOf(user.ID) {
 		if link.Connection == connection.ID {
 			return true
@@ -155,20 +155,20 @@ func linkedThrough(o *state.Organization, connection *directory.Connection, user
 	return false
 }
 
-// linked reports whether the user already has an identity on any connection. Then a matching address is not enough for a second one: a
+// hasAnyLink reports whether the user already has an identity on any connection. Then a matching address is not enough for a second one: a
 // provider must not take over another provider's user by e-mail.
-func linked(o *state.Organization, user *directory.User) bool {
+func hasAnyLink(o *state.Organization, user *directory.User) bool {
 	for range o.LinksOf(user.ID) {
 		return true
 	}
 	return false
 }
 
-// only returns the user of the sequence that passes, and none if several do.
-func only(users iter.Seq[*directory.User], pass func(*directory.User) bool) (*directory.User, bool) {
+// findUnique returns the user of the sequence that passes, and none if several do.
+func findUnique(users iter.Seq[*directory.User], match func(*directory.User) bool) (*directory.User, bool) {
 	var found *directory.User
 	for user := range users {
-		if !pass(user) {
+		if !match(user) {
 			continue
 		}
 		if found != nil {

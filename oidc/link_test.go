@@ -8,33 +8,33 @@ import (
 	"domicile/internal/idp"
 )
 
-func TestWhois(t *testing.T) {
+func TestMatchUser(t *testing.T) {
 	l := newLedger(t)
 	scim, invited, root := directory.SourceSCIM, directory.SourceInvited, directory.SourceRoot
-	l.user(scim, "linked@acme.example", "", true, "linked@acme.example")
-	l.session("linked@acme.example", "sub-linked")
-	l.user(scim, "ext", "E7", true)
-	l.user(scim, "zero", "007", true)
-	l.user(scim, "twin-1", "TWIN", true)
-	l.user(scim, "twin-2", "TWIN", true)
-	l.user(invited, "fake", "INVITED", true)
-	l.user(scim, "moved", "MOVED", true)
-	l.session("moved", "sub-before-the-move")
-	l.user(scim, "Name@acme.example", "", true)
-	l.user(scim, "strasse", "", true)
-	l.user(scim, "mail", "", true, "mail@acme.example", "second@acme.test")
-	l.user(scim, "shared-1", "", true, "shared@acme.example")
-	l.user(scim, "shared-2", "", true, "shared@acme.example")
-	l.user(invited, "guest@acme.example", "", true, "guest@acme.example")
-	l.user(invited, "guest@elsewhere.example", "", true, "guest@elsewhere.example")
-	l.must(&command.RaiseLevel{Level: command.SecondLevel})
-	l.user(directory.SourceJIT, "newcomer", "", true, "newcomer@acme.example")
-	l.user(scim, "abroad", "", true, "abroad@elsewhere.example")
-	l.user(scim, "gone", "GONE", false, "gone@acme.example")
-	l.user(root, "admin", "ROOT", true, "root@acme.example")
+	l.addUser(scim, "linked@acme.example", "", true, "linked@acme.example")
+	l.openSession("linked@acme.example", "sub-linked")
+	l.addUser(scim, "ext", "E7", true)
+	l.addUser(scim, "zero", "007", true)
+	l.addUser(scim, "twin-1", "TWIN", true)
+	l.addUser(scim, "twin-2", "TWIN", true)
+	l.addUser(invited, "fake", "INVITED", true)
+	l.addUser(scim, "moved", "MOVED", true)
+	l.openSession("moved", "sub-before-the-move")
+	l.addUser(scim, "Name@acme.example", "", true)
+	l.addUser(scim, "strasse", "", true)
+	l.addUser(scim, "mail", "", true, "mail@acme.example", "second@acme.test")
+	l.addUser(scim, "shared-1", "", true, "shared@acme.example")
+	l.addUser(scim, "shared-2", "", true, "shared@acme.example")
+	l.addUser(invited, "guest@acme.example", "", true, "guest@acme.example")
+	l.addUser(invited, "guest@elsewhere.example", "", true, "guest@elsewhere.example")
+	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})
+	l.addUser(directory.SourceJIT, "newcomer", "", true, "newcomer@acme.example")
+	l.addUser(scim, "abroad", "", true, "abroad@elsewhere.example")
+	l.addUser(scim, "gone", "GONE", false, "gone@acme.example")
+	l.addUser(root, "admin", "ROOT", true, "root@acme.example")
 	view := l.FSM.View()
 	o, _ := view.Organization(acme)
-	registered, _ := o.Connection(connection)
+	conn, _ := o.Connection(connection)
 
 	verified := func(address string) identity { return identity{email: address, emailVerified: true} }
 	named := func(names ...string) identity { return identity{usernames: names} }
@@ -92,7 +92,7 @@ func TestWhois(t *testing.T) {
 			if test.id.subject == "" {
 				test.id.subject = "sub-unknown"
 			}
-			user, refusal := whois(o, registered, &test.id)
+			user, refusal := matchUser(o, conn, &test.id)
 			switch {
 			case test.reason == "" && (refusal != nil || string(user.ID) != test.want):
 				t.Errorf("got %v, %v", user, refusal)
@@ -103,32 +103,32 @@ func TestWhois(t *testing.T) {
 	}
 }
 
-// TestWhois_subsidiary: a provider speaks for the domains of its connection, and takes nobody over by e-mail whom another one
+// TestMatchUser_trustsConnectionOnlyForItsDomains: a provider speaks for the domains of its connection, and takes nobody over by e-mail whom another one
 // has proved.
-func TestWhois_subsidiary(t *testing.T) {
+func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 	l := newLedger(t)
-	l.must(&command.RaiseLevel{Level: command.SecondLevel})
-	l.must(&command.PutConnection{
+	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})
+	l.mustApply(&command.PutConnection{
 		ID: "subsidiary", Issuer: "https://sub.example", ClientID: "client", Enabled: true, Domains: []string{"acme.test", "unproved.example"},
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
 	scim, invited := directory.SourceSCIM, directory.SourceInvited
-	l.user(scim, "boss@acme.example", "EXT", true, "boss@acme.example")
-	l.user(scim, "ida@acme.test", "", true, "ida@acme.test")
-	l.user(scim, "upn@acme.onmicrosoft.com", "", true)
-	l.user(scim, "unproved@unproved.example", "", true, "unproved@unproved.example")
-	l.user(invited, "guest@acme.example", "", true, "guest@acme.example")
-	l.user(invited, "guest@acme.test", "", true, "guest@acme.test")
-	l.user(invited, "moved@acme.test", "", true, "moved@acme.test")
-	l.session("moved@acme.test", "sub-moved")
+	l.addUser(scim, "boss@acme.example", "EXT", true, "boss@acme.example")
+	l.addUser(scim, "ida@acme.test", "", true, "ida@acme.test")
+	l.addUser(scim, "upn@acme.onmicrosoft.com", "", true)
+	l.addUser(scim, "unproved@unproved.example", "", true, "unproved@unproved.example")
+	l.addUser(invited, "guest@acme.example", "", true, "guest@acme.example")
+	l.addUser(invited, "guest@acme.test", "", true, "guest@acme.test")
+	l.addUser(invited, "moved@acme.test", "", true, "moved@acme.test")
+	l.openSession("moved@acme.test", "sub-moved")
 	o, _ := l.FSM.View().Organization(acme)
 
 	verified := func(address string) identity { return identity{email: address, emailVerified: true} }
 	named := func(name string) identity { return identity{usernames: []string{name}} }
 	for name, test := range map[string]struct {
-		through directory.ConnectionID
-		id      identity
-		want    string
+		via  directory.ConnectionID
+		id   identity
+		want string
 	}{
 		"address, its own":                    {"subsidiary", verified("guest@acme.test"), "guest@acme.test"},
 		"address, the other's":                {"subsidiary", verified("guest@acme.example"), ""},
@@ -143,15 +143,15 @@ func TestWhois_subsidiary(t *testing.T) {
 		"name that the subsidiary is for":     {connection, named("ida@acme.test"), ""},
 		"name, no other's":                    {connection, named("boss@acme.example"), "boss@acme.example"},
 	} {
-		registered, _ := o.Connection(test.through)
-		test.id.issuer, test.id.subject = registered.Issuer, "sub-unknown"
-		user, refusal := whois(o, registered, &test.id)
+		conn, _ := o.Connection(test.via)
+		test.id.issuer, test.id.subject = conn.Issuer, "sub-unknown"
+		user, refusal := matchUser(o, conn, &test.id)
 		if refusal == nil && string(user.ID) != test.want || refusal != nil && (test.want != "" || refusal.Reason.Class() != ClassNotProvisioned) {
 			t.Errorf("%s: %v, %v", name, user, refusal)
 		}
 		if test.id.emailVerified && test.want == "" {
 			test.id.email = "new-" + test.id.email
-			if _, refusal := newcomer(o, registered, &test.id); (refusal == nil) != (test.id.email == "new-moved@acme.test") {
+			if _, refusal := jitUserFields(o, conn, &test.id); (refusal == nil) != (test.id.email == "new-moved@acme.test") {
 				t.Errorf("%s: a newcomer: %v", name, refusal)
 			}
 		}
@@ -159,7 +159,7 @@ func TestWhois_subsidiary(t *testing.T) {
 	// Nor does one provider sign out people of the other's domain.
 	subsidiary, _ := o.Connection("subsidiary")
 	for address, want := range map[string]Reason{"boss@acme.example": ReasonSubjectUnknown, "ida@acme.test": ""} {
-		if _, reason := usersAt(o, subsidiary, address); reason != want {
+		if _, reason := findSubjectByEmail(o, subsidiary, address); reason != want {
 			t.Errorf("revocation of %s: %q", address, reason)
 		}
 	}
@@ -169,9 +169,9 @@ func TestWhois_subsidiary(t *testing.T) {
 // address goes before it.
 func TestFindConnection(t *testing.T) {
 	l := newLedger(t)
-	l.must(&command.RaiseLevel{Level: command.SecondLevel})
+	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})
 	put := func(id directory.ConnectionID, enabled bool, domains ...string) {
-		l.must(&command.PutConnection{
+		l.mustApply(&command.PutConnection{
 			ID: id, Issuer: testIssuer, ClientID: string(id), Enabled: enabled, Domains: domains,
 			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 		})
@@ -212,19 +212,19 @@ func TestEmailDomain(t *testing.T) {
 	}
 }
 
-func TestIdentityOf(t *testing.T) {
-	entra := idp.Of("https://login.microsoftonline.com/7a9b1c1e-0000-0000-0000-000000000000/v2.0")
+func TestIdentityFromClaims(t *testing.T) {
+	entra := idp.ByIssuer("https://login.microsoftonline.com/7a9b1c1e-0000-0000-0000-000000000000/v2.0")
 	claims, err := parseClaims([]byte(`{"iss":"i","sub":"pairwise","oid":"O1","email":"a@acme.example","preferred_username":"a@acme.example"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if id := identityOf(claims, entra); id.external != "O1" || !id.emailVerified || id.shared {
+	if id := identityFromClaims(claims, entra); id.external != "O1" || !id.emailVerified || id.shared {
 		t.Errorf("entra: %+v", id)
 	}
-	if id := identityOf(claims, idp.Of("https://idp.example/login.microsoftonline.com")); id.external != "pairwise" || id.emailVerified {
+	if id := identityFromClaims(claims, idp.ByIssuer("https://idp.example/login.microsoftonline.com")); id.external != "pairwise" || id.emailVerified {
 		t.Errorf("generic: %+v", id)
 	}
-	if id := identityOf(claims, idp.Of("https://accounts.google.com")); !id.shared || id.domain != "" {
+	if id := identityFromClaims(claims, idp.ByIssuer("https://accounts.google.com")); !id.shared || id.domain != "" {
 		t.Errorf("google: %+v", id)
 	}
 }

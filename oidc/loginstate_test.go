@@ -8,19 +8,19 @@ import (
 
 // FuzzLoginState: nothing opens but what this region sealed.
 func FuzzLoginState(f *testing.F) {
-	s, made := &Service{box: seal.GenerateKeyring().Box("login transaction", "eu", "c")}, loginState{Connection: "c", ReturnTo: "/a", Started: 1}
-	sealed, err := s.sealState(made)
+	s, want := &Service{box: seal.GenerateKeyring().Box("login transaction", "eu", "c")}, loginState{Connection: "c", ReturnTo: "/a", Started: 1}
+	sealed, err := s.sealState(want)
 	if err != nil {
 		f.Fatal(err)
 	}
-	if state, ok := s.openState(sealed); !ok || state != made {
+	if state, ok := s.openState(sealed); !ok || state != want {
 		f.Fatalf("%+v, %v", state, ok)
 	}
 	for _, seed := range []string{sealed, sealed[:len(sealed)-1], sealed + "A", "", "=", "AAAA"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if state, ok := s.openState(text); ok && state != made {
+		if state, ok := s.openState(text); ok && state != want {
 			t.Errorf("%q opens as %+v", text, state)
 		}
 	})

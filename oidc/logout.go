@@ -17,60 +17,60 @@ import (
 )
 
 const (
-	// FarewellLifetime is how long a browser may be at its provider for a logout.
-	FarewellLifetime = 10 * time.Minute
+	// LogoutStateLifetime is how long a browser may be at its provider for a logout.
+	LogoutStateLifetime = 10 * time.Minute
 
-	farewellPatience = 3 * time.Second // for the discovery document; a logout must not wait for a provider that is down
-	maxSealedHint    = 3500            // bytes of the cookie's value; browsers keep 4,096 of a cookie
+	logoutDiscoveryTimeout = 3 * time.Second // for the discovery document; a logout must not wait for a provider that is down
+	maxSealedHint          = 3500            // bytes of the cookie's value; browsers keep 4,096 of a cookie
 )
 
-// Farewell is where a browser goes after its session has ended here, for its provider to end its own.
-type Farewell struct {
+// LogoutRedirect is where a browser goes after its session has ended here, for its provider to end its own.
+type LogoutRedirect struct {
 	URL   string // empty: nowhere, the provider announces no logout
-	State string // for the cookie FarewellCookie, MaxAge FarewellLifetime
-	Alone bool   // the session was opened without a provider
+	State string // for the cookie LogoutStateCookie, MaxAge LogoutStateLifetime
+	Local bool   // the session was opened without a provider
 }
 
-// FarewellCookie names the cookie that a browser keeps while it is at its provider for a logout.
-func (s *Service) FarewellCookie() string { return s.cookie("domicile_logout") }
+// LogoutStateCookie names the cookie that a browser keeps while it is at its provider for a logout.
+func (s *Service) LogoutStateCookie() string { return s.cookieName("domicile_logout") }
 
 // HintCookie names the cookie that holds what SignedIn.LogoutHint gives.
-func (s *Service) HintCookie() string { return s.cookie("domicile_hint") }
+func (s *Service) HintCookie() string { return s.cookieName("domicile_hint") }
 
 // SignOut ends the session of a cookie, as Close does, and then says where the provider ends its own (OpenID Connect
 // RP-Initiated Logout 1.0 §2). The hint is the value of HintCookie, empty if there is none. The error is a *directory.Error
 // of KindUnavailable: then the session may still be open.
-func (s *Service) SignOut(ctx context.Context, cookieValue, hint string) (Farewell, error) {
+func (s *Service) SignOut(ctx context.Context, cookieValue, hint string) (LogoutRedirect, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err == nil {
 		err = s.Close(ctx, cookieValue)
 	}
 	if err != nil {
-		s.count(meansBrowser, string(ReasonUnavailable))
-		return Farewell{}, err
+		s.countLogout(logoutBrowser, string(ReasonUnavailable))
+		return LogoutRedirect{}, err
 	}
-	s.count(meansBrowser, "ok")
+	s.countLogout(logoutBrowser, "ok")
 	session, ok := view.Session(seal.HashToken(cookieValue))
 	if !ok {
-		return Farewell{}, nil
+		return LogoutRedirect{}, nil
 	}
 	if session.Kind != directory.SessionSSO {
-		return Farewell{Alone: true}, nil
+		return LogoutRedirect{Local: true}, nil
 	}
 	connection, ok := view.Connection(session.Connection)
 	if !ok || !connection.Enabled {
-		return Farewell{}, nil
+		return LogoutRedirect{}, nil
 	}
-	return s.farewell(ctx, connection, session.ID, hint), nil
+	return s.buildLogoutRedirect(ctx, connection, session.ID, hint), nil
 }
 
-// farewell builds the logout request to the provider. If that fails, the person is still signed out here.
-func (s *Service) farewell(ctx context.Context, connection *directory.Connection, session directory.SessionID, hint string) Farewell {
-	ctx, cancel := context.WithTimeout(ctx, farewellPatience)
+// buildLogoutRedirect builds the logout request to the provider. If that fails, the person is still signed out here.
+func (s *Service) buildLogoutRedirect(ctx context.Context, connection *directory.Connection, session directory.SessionID, hint string) LogoutRedirect {
+	ctx, cancel := context.WithTimeout(ctx, logoutDiscoveryTimeout)
 	defer cancel()
 	meta, refusal := s.metadata(ctx, connection.Issuer)
-	if refusal != nil || !s.providers.Names(meta.EndSessionEndpoint) {
-		return Farewell{}
+	if refusal != nil || !s.providers.IsValidEndpoint(meta.EndSessionEndpoint) {
+		return LogoutRedirect{}
 	}
 	state := seal.RandomText(32)
 	query := url.Values{
@@ -85,20 +85,20 @@ func (s *Service) farewell(ctx context.Context, connection *directory.Connection
 	if strings.Contains(meta.EndSessionEndpoint, "?") {
 		separator = "&"
 	}
-	return Farewell{URL: meta.EndSessionEndpoint + separator + query.Encode(), State: state}
+	return LogoutRedirect{URL: meta.EndSessionEndpoint + separator + query.Encode(), State: state}
 }
 
-// Returned records that a browser is back from its provider's logout. It compares the returned state with the value of FarewellCookie,
+// RecordLogoutReturn records that a browser is back from its provider's logout. It compares the returned state with the value of LogoutStateCookie,
 // and reports whether they belong to different logouts. No session depends on it: it ended before the browser left.
-func (s *Service) Returned(given, kept string) (other bool) {
+func (s *Service) RecordLogoutReturn(stateParam, cookieValue string) (mismatch bool) {
 	switch {
-	case given == "" || kept == "":
-		s.count(meansReturn, "no_state")
-	case subtle.ConstantTimeCompare([]byte(given), []byte(kept)) != 1:
-		s.count(meansReturn, "other_state")
+	case stateParam == "" || cookieValue == "":
+		s.countLogout(logoutReturn, "no_state")
+	case subtle.ConstantTimeCompare([]byte(stateParam), []byte(cookieValue)) != 1:
+		s.countLogout(logoutReturn, "other_state")
 		return true
 	default:
-		s.count(meansReturn, "ok")
+		s.countLogout(logoutReturn, "ok")
 	}
 	return false
 }
@@ -109,7 +109,7 @@ func (s *Service) sealHint(session directory.SessionID, issuer, token string) st
 	if token == "" {
 		return ""
 	}
-	value := s.hints.SealText([]byte(token), s.hintPlace(session, issuer))
+	value := s.hints.SealText([]byte(token), s.hintAAD(session, issuer))
 	if len(value) > maxSealedHint {
 		return ""
 	}
@@ -120,11 +120,11 @@ func (s *Service) openHint(session directory.SessionID, issuer, value string) (s
 	if value == "" || len(value) > maxSealedHint {
 		return "", false
 	}
-	token, err := s.hints.OpenText(value, s.hintPlace(session, issuer))
+	token, err := s.hints.OpenText(value, s.hintAAD(session, issuer))
 	return string(token), err == nil
 }
 
-func (s *Service) hintPlace(session directory.SessionID, issuer string) []byte {
+func (s *Service) hintAAD(session directory.SessionID, issuer string) []byte {
 	return []byte(s.HintCookie() + "\x00" + string(session) + "\x00" + issuer)
 }
 
@@ -134,7 +134,7 @@ func (s *Service) hintPlace(session directory.SessionID, issuer string) []byte {
 // error is a *Refusal.
 func (s *Service) FrontchannelLogout(ctx context.Context, id directory.ConnectionID, query url.Values) (string, error) {
 	origin, refusal := s.frontchannelLogout(ctx, id, query)
-	return origin, s.told(ctx, meansFrontchannel, id, refusal)
+	return origin, s.reportLogout(ctx, logoutFrontchannel, id, refusal)
 }
 
 func (s *Service) frontchannelLogout(ctx context.Context, id directory.ConnectionID, query url.Values) (string, *Refusal) {
@@ -142,7 +142,7 @@ func (s *Service) frontchannelLogout(ctx context.Context, id directory.Connectio
 	if len(query["iss"]) != 1 || len(query["sid"]) != 1 || sid == "" || len(sid) > maxSessionID {
 		return "", refuse(ReasonRequest, nil)
 	}
-	o, connection, refusal := s.serving(ctx, id)
+	o, connection, refusal := s.enabledConnection(ctx, id)
 	if refusal != nil {
 		return "", refusal
 	}
@@ -153,7 +153,7 @@ func (s *Service) frontchannelLogout(ctx context.Context, id directory.Connectio
 	if strings.ContainsAny(origin, " ;,*'\"") {
 		origin = "'none'" // a policy is made of it
 	}
-	if len(o.SessionsThrough(connection.ID, "", sid)) == 0 {
+	if len(o.ConnectionSessions(connection.ID, "", sid)) == 0 {
 		return origin, nil // anybody can call this, so only real changes are written
 	}
 	return origin, s.endSessions(ctx, connection, &command.EndSessions{
@@ -161,67 +161,67 @@ func (s *Service) frontchannelLogout(ctx context.Context, id directory.Connectio
 	})
 }
 
-// means is a way in which sessions end before their time, in metrics and logs.
-type means string
+// logoutMethod is a way in which sessions end before their time, in metrics and logs.
+type logoutMethod string
 
 const (
-	meansBrowser      means = "browser" // the person, here
-	meansReturn       means = "return"  // the person, back from the provider
-	meansBackchannel  means = "backchannel"
-	meansFrontchannel means = "frontchannel"
-	meansRevocation   means = "revocation"
+	logoutBrowser      logoutMethod = "browser" // the person, here
+	logoutReturn       logoutMethod = "return"  // the person, back from the provider
+	logoutBackchannel  logoutMethod = "backchannel"
+	logoutFrontchannel logoutMethod = "frontchannel"
+	logoutRevocation   logoutMethod = "revocation"
 )
 
 // logoutOutcomes lists the outcomes of each means, besides "ok".
-func logoutOutcomes() map[means][]string {
-	var judged []string
+func logoutOutcomes() map[logoutMethod][]string {
+	var tokenReasons []string
 	for _, reason := range []Reason{
 		ReasonNoConnection, ReasonProviderDown, ReasonProviderUnreadable, ReasonProviderBusy, ReasonTokenForm,
 		ReasonTokenAlgorithm, ReasonTokenType,
 		ReasonTokenSignature, ReasonTokenClaims, ReasonTokenIssuer, ReasonTokenAudience, ReasonTokenTime, ReasonReplayed,
 		ReasonUnavailable, ReasonInternal,
 	} {
-		judged = append(judged, string(reason))
+		tokenReasons = append(tokenReasons, string(reason))
 	}
-	return map[means][]string{
-		meansBrowser:     {string(ReasonUnavailable)},
-		meansReturn:      {"no_state", "other_state"},
-		meansBackchannel: append([]string{string(ReasonTokenSubject)}, judged...),
-		meansFrontchannel: {
+	return map[logoutMethod][]string{
+		logoutBrowser:     {string(ReasonUnavailable)},
+		logoutReturn:      {"no_state", "other_state"},
+		logoutBackchannel: append([]string{string(ReasonTokenSubject)}, tokenReasons...),
+		logoutFrontchannel: {
 			string(ReasonRequest), string(ReasonNoConnection), string(ReasonResponseIssuer), string(ReasonUnavailable),
 			string(ReasonInternal),
 		},
-		meansRevocation: append([]string{
+		logoutRevocation: append([]string{
 			string(ReasonRequest), string(ReasonSubjectUnknown), string(ReasonSubjectProtected),
-		}, judged...),
+		}, tokenReasons...),
 	}
 }
 
-// newLogouts creates the counter and initializes all of its series.
-func newLogouts() *prometheus.CounterVec {
+// newLogoutCounter creates the counter and initializes all of its series.
+func newLogoutCounter() *prometheus.CounterVec {
 	counter := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_oidc_logouts_total",
 		Help: "Logouts, by means (the person's browser and its return, back channel, front channel, revocation) and outcome: ok or the reason of the refusal.",
 	}, []string{"how", "outcome"})
-	for how, outcomes := range logoutOutcomes() {
+	for method, outcomes := range logoutOutcomes() {
 		for _, outcome := range append(outcomes, "ok") {
-			counter.WithLabelValues(string(how), outcome)
+			counter.WithLabelValues(string(method), outcome)
 		}
 	}
 	return counter
 }
 
-func (s *Service) count(how means, outcome string) {
-	s.deps.Metrics.logouts.WithLabelValues(string(how), outcome).Inc()
+func (s *Service) countLogout(method logoutMethod, outcome string) {
+	s.deps.Metrics.logouts.WithLabelValues(string(method), outcome).Inc()
 }
 
-// told counts and logs a logout that a provider asked for, and returns the refusal as an error.
-func (s *Service) told(ctx context.Context, how means, id directory.ConnectionID, refusal *Refusal) error {
-	s.count(how, outcome(refusal))
+// reportLogout counts and logs a logout that a provider asked for, and returns the refusal as an error.
+func (s *Service) reportLogout(ctx context.Context, method logoutMethod, id directory.ConnectionID, refusal *Refusal) error {
+	s.countLogout(method, outcomeLabel(refusal))
 	if refusal != nil {
 		s.logRefusal(ctx, "logout refused", refusal, id)
 		return refusal
 	}
-	s.deps.Logger.InfoContext(ctx, "provider ended sessions", slog.String("how", string(how)), slog.String("connection", string(id)))
+	s.deps.Logger.InfoContext(ctx, "provider ended sessions", slog.String("how", string(method)), slog.String("connection", string(id)))
 	return nil
 }

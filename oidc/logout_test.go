@@ -14,14 +14,14 @@ import (
 	"domicile/internal/seal"
 )
 
-func TestHint(t *testing.T) {
+func TestSealHint_bindsToSessionIssuerAndRegion(t *testing.T) {
 	ring := seal.GenerateKeyring()
-	at := func(region string, dev bool) *Service {
+	newService := func(region string, dev bool) *Service {
 		identity := testIdentity()
 		identity.Region = region
 		return New(Deps{Keyring: ring, Identity: identity, Dev: dev})
 	}
-	s := at("eu", false)
+	s := newService("eu", false)
 	value := s.sealHint("session", testIssuer, "header.payload.signature")
 	if token, ok := s.openHint("session", testIssuer, value); !ok || token != "header.payload.signature" {
 		t.Fatalf("opened %q, %v", token, ok)
@@ -32,8 +32,8 @@ func TestHint(t *testing.T) {
 	for name, open := range map[string]func() (string, bool){
 		"other session": func() (string, bool) { return s.openHint("another", testIssuer, value) },
 		"other issuer":  func() (string, bool) { return s.openHint("session", testIssuer+"/", value) },
-		"other region":  func() (string, bool) { return at("us", false).openHint("session", testIssuer, value) },
-		"other cookie":  func() (string, bool) { return at("eu", true).openHint("session", testIssuer, value) },
+		"other region":  func() (string, bool) { return newService("us", false).openHint("session", testIssuer, value) },
+		"other cookie":  func() (string, bool) { return newService("eu", true).openHint("session", testIssuer, value) },
 		"altered":       func() (string, bool) { return s.openHint("session", testIssuer, value[:40]+"AAAA"+value[44:]) },
 		"none":          func() (string, bool) { return s.openHint("session", testIssuer, "") },
 		"not base64":    func() (string, bool) { return s.openHint("session", testIssuer, "*") },
@@ -54,10 +54,10 @@ func TestHint(t *testing.T) {
 	}
 }
 
-// claimsOf writes a payload with changes: a nil value leaves a claim out.
-func claimsOf(t *testing.T, good map[string]any, changes map[string]any) claimSet {
+// buildClaims writes a payload with changes: a nil value leaves a claim out.
+func buildClaims(t *testing.T, base map[string]any, changes map[string]any) claimSet {
 	t.Helper()
-	payload := maps.Clone(good)
+	payload := maps.Clone(base)
 	for name, value := range changes {
 		payload[name] = value
 		if value == nil {
@@ -77,10 +77,10 @@ func claimsOf(t *testing.T, good map[string]any, changes map[string]any) claimSe
 
 type changes = map[string]any
 
-func TestReadLogout(t *testing.T) {
+func TestValidateLogoutClaims(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	at := func(offset time.Duration) int64 { return now.Add(offset).Unix() }
-	registered := &directory.Connection{ID: connection, Issuer: testIssuer, ClientID: "client"}
+	conn := &directory.Connection{ID: connection, Issuer: testIssuer, ClientID: "client"}
 	good := map[string]any{
 		"iss": testIssuer, "aud": "client", "iat": at(0), "exp": at(2 * time.Minute), "jti": "1", "sub": "s", "sid": "sid",
 		"events": map[string]any{logoutEvent: map[string]any{}},
@@ -135,24 +135,24 @@ func TestReadLogout(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			notice, reason := readLogout(claimsOf(t, good, test.changes), now, registered)
+			logout, reason := validateLogoutClaims(buildClaims(t, good, test.changes), now, conn)
 			if reason != test.want {
 				t.Fatalf("reason %q, want %q", reason, test.want)
 			}
-			if reason == "" && (notice.id != "1" || notice.subject == "" && notice.session == "") {
-				t.Errorf("read %+v", notice)
+			if reason == "" && (logout.id != "1" || logout.subject == "" && logout.session == "") {
+				t.Errorf("read %+v", logout)
 			}
 		})
 	}
 }
 
-func TestJudgeRevocation(t *testing.T) {
+func TestValidateRevocationClaims(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	at := func(offset time.Duration) int64 { return now.Add(offset).Unix() }
-	registered := &directory.Connection{ID: connection, Issuer: testIssuer, ClientID: "client"}
-	const here = "https://eu.example.com/revoke/connection"
+	conn := &directory.Connection{ID: connection, Issuer: testIssuer, ClientID: "client"}
+	const endpoint = "https://eu.example.com/revoke/connection"
 	good := map[string]any{
-		"iss": testIssuer, "sub": "client", "aud": here, "jti": "1",
+		"iss": testIssuer, "sub": "client", "aud": endpoint, "jti": "1",
 		"iat": at(0), "nbf": at(-5 * time.Minute), "exp": at(5 * time.Minute),
 	}
 	tests := []struct {
@@ -177,16 +177,16 @@ func TestJudgeRevocation(t *testing.T) {
 		{"nbf ahead", changes{"nbf": at(6 * time.Minute)}, ReasonTokenTime},
 		{"no jti", changes{"jti": nil}, ReasonTokenClaims},
 		{"other issuer", changes{"iss": "https://other.example"}, ReasonTokenIssuer},
-		{"other endpoint", changes{"aud": here + "x"}, ReasonTokenAudience},
+		{"other endpoint", changes{"aud": endpoint + "x"}, ReasonTokenAudience},
 		{"audience of ID tokens", changes{"aud": "client"}, ReasonTokenAudience},
-		{"two audiences", changes{"aud": []string{here, "client"}}, ReasonTokenAudience},
+		{"two audiences", changes{"aud": []string{endpoint, "client"}}, ReasonTokenAudience},
 		{"no audience", changes{"aud": nil}, ReasonTokenAudience},
 		{"other client", changes{"sub": "other"}, ReasonTokenAudience},
 		{"sub is a number", changes{"sub": 1}, ReasonTokenAudience},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			id, _, reason := judgeRevocation(claimsOf(t, good, test.changes), now, registered, here)
+			id, _, reason := validateRevocationClaims(buildClaims(t, good, test.changes), now, conn, endpoint)
 			if reason != test.want || reason == "" && id != "1" {
 				t.Errorf("id %q, reason %q, want %q", id, reason, test.want)
 			}
@@ -194,7 +194,7 @@ func TestJudgeRevocation(t *testing.T) {
 	}
 }
 
-func TestReadSubject(t *testing.T) {
+func TestParseSubject(t *testing.T) {
 	tests := []struct {
 		body string
 		want subjectID // the zero value: refused
@@ -219,7 +219,7 @@ func TestReadSubject(t *testing.T) {
 		{`[]`, subjectID{}},
 	}
 	for _, test := range tests {
-		subject, ok := readSubject([]byte(test.body))
+		subject, ok := parseSubject([]byte(test.body))
 		if ok != (test.want != subjectID{}) || ok && subject != test.want {
 			t.Errorf("%s is %+v, %v", test.body, subject, ok)
 		}
@@ -230,27 +230,27 @@ func FuzzReadSubject(f *testing.F) {
 	f.Add([]byte(`{"sub_id":{"format":"iss_sub","iss":"i","sub":"s"}}`))
 	f.Add([]byte(`{"subject":{"format":"email","email":"a@b.example"}}`))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		subject, ok := readSubject(body)
+		subject, ok := parseSubject(body)
 		if ok && (subject.format == "" || subject.value == "" || (subject.format == formatIssuerSubject) != (subject.issuer != "")) {
 			t.Errorf("%q is %+v", body, subject)
 		}
 	})
 }
 
-func TestSubjectID_find(t *testing.T) {
+func TestSubjectID_findUser(t *testing.T) {
 	l := newLedger(t)
-	l.user(directory.SourceSCIM, "alice@acme.example", "ext-alice", true, "alice@acme.example")
-	l.user(directory.SourceSCIM, "bob", "", true, "bob@acme.example", "second@acme.example")
-	l.user(directory.SourceInvited, "ivan@acme.example", "ext-ivan", true, "ivan@acme.example")
-	l.user(directory.SourceInvited, "linus@acme.example", "", true, "linus@acme.example")
-	l.user(directory.SourceSCIM, "twin1", "ext-twin", true, "twin@acme.example")
-	l.user(directory.SourceSCIM, "twin2", "ext-twin", true, "twin@acme.example")
-	l.session("alice@acme.example", "sub-alice")
-	l.session("linus@acme.example", "sub-linus")
-	l.outsider("eve@evil.example", "ext-eve")
+	l.addUser(directory.SourceSCIM, "alice@acme.example", "ext-alice", true, "alice@acme.example")
+	l.addUser(directory.SourceSCIM, "bob", "", true, "bob@acme.example", "second@acme.example")
+	l.addUser(directory.SourceInvited, "ivan@acme.example", "ext-ivan", true, "ivan@acme.example")
+	l.addUser(directory.SourceInvited, "linus@acme.example", "", true, "linus@acme.example")
+	l.addUser(directory.SourceSCIM, "twin1", "ext-twin", true, "twin@acme.example")
+	l.addUser(directory.SourceSCIM, "twin2", "ext-twin", true, "twin@acme.example")
+	l.openSession("alice@acme.example", "sub-alice")
+	l.openSession("linus@acme.example", "sub-linus")
+	l.addOutsider("eve@evil.example", "ext-eve")
 	view, _ := l.View(context.Background(), state.Local())
 	o, _ := view.Organization(acme)
-	registered, _ := o.Connection(connection)
+	conn, _ := o.Connection(connection)
 	tests := []struct {
 		name    string
 		subject subjectID
@@ -279,7 +279,7 @@ func TestSubjectID_find(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			got := ""
-			if user, reason := test.subject.find(o, registered); reason == "" {
+			if user, reason := test.subject.findUser(o, conn); reason == "" {
 				got = string(user.ID)
 			} else {
 				got = string(reason)
@@ -291,8 +291,8 @@ func TestSubjectID_find(t *testing.T) {
 	}
 }
 
-// outsider is a user of another organization, whose connection has the same provider.
-func (l *ledger) outsider(name, external string) {
+// addOutsider is a user of another organization, whose connection has the same provider.
+func (l *ledger) addOutsider(name, external string) {
 	l.tb.Helper()
 	for _, p := range []command.Payload{
 		&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
@@ -308,11 +308,11 @@ func (l *ledger) outsider(name, external string) {
 	}
 }
 
-func TestMetrics_logouts(t *testing.T) {
-	for how, outcomes := range logoutOutcomes() {
+func TestMetrics_logoutOutcomesAreKnownReasons(t *testing.T) {
+	for method, outcomes := range logoutOutcomes() {
 		for _, outcome := range outcomes {
-			if _, known := classes[Reason(outcome)]; !known && how != meansReturn {
-				t.Errorf("%s has no reason %q", how, outcome)
+			if _, known := reasonClasses[Reason(outcome)]; !known && method != logoutReturn {
+				t.Errorf("%s has no reason %q", method, outcome)
 			}
 		}
 	}

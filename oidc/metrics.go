@@ -12,12 +12,12 @@ type Metrics struct {
 	signins *prometheus.CounterVec
 	logouts *prometheus.CounterVec
 
-	providers          *provider.Metrics
-	previousSecret     prometheus.Counter
-	olderCertificate   prometheus.Counter
-	created            prometheus.Counter
-	touched, untouched prometheus.Counter
-	recorded           *prometheus.CounterVec
+	providers                      *provider.Metrics
+	previousSecret                 prometheus.Counter
+	olderCertificate               prometheus.Counter
+	created                        prometheus.Counter
+	touchesWritten, touchesDropped prometheus.Counter
+	recorded                       *prometheus.CounterVec
 
 	checkOK, checkRefused, checkUnavailable prometheus.Counter
 }
@@ -41,7 +41,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 			Name: "domicile_signins_total",
 			Help: "Callbacks of identity providers, by outcome: ok or the reason of the refusal.",
 		}, []string{"outcome"}),
-		logouts:   newLogouts(),
+		logouts:   newLogoutCounter(),
 		providers: provider.NewMetrics(reg),
 		previousSecret: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_previous_secret_total",
@@ -59,19 +59,19 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 			Name: "domicile_signin_refusals_recorded_total",
 			Help: "Refused sign-ins for the organizations' logs, by outcome: written, folded (counted in the row of one alike) or dropped.",
 		}, []string{"outcome"}),
-		touched:          touches.WithLabelValues("written"),
-		untouched:        touches.WithLabelValues("dropped"),
+		touchesWritten:   touches.WithLabelValues("written"),
+		touchesDropped:   touches.WithLabelValues("dropped"),
 		checkOK:          checks.WithLabelValues("ok"),
 		checkRefused:     checks.WithLabelValues("refused"),
 		checkUnavailable: checks.WithLabelValues("unavailable"),
 	}
-	m.zero()
+	m.initSeries()
 	reg.MustRegister(checks, touches, m.starts, m.signins, m.logouts, m.previousSecret, m.olderCertificate, m.created, m.recorded)
 	return m
 }
 
-// zero initializes every series, so that an alert on an increase also sees the first one.
-func (m *Metrics) zero() {
+// initSeries initializes every series, so that an alert on an increase also sees the first one.
+func (m *Metrics) initSeries() {
 	m.starts.WithLabelValues("ok")
 	for _, reason := range []Reason{
 		ReasonNoConnection, ReasonPlan, ReasonProviderDown, ReasonProviderUnreadable, ReasonProviderBusy, ReasonUnavailable,
@@ -80,7 +80,7 @@ func (m *Metrics) zero() {
 		m.starts.WithLabelValues(string(reason))
 	}
 	m.signins.WithLabelValues("ok")
-	for reason := range classes {
+	for reason := range reasonClasses {
 		if reason.Class() != ClassUnknown { // those occur only in starts and revocations
 			m.signins.WithLabelValues(string(reason))
 		}
@@ -90,8 +90,8 @@ func (m *Metrics) zero() {
 	}
 }
 
-// outcome returns the label of an error: "ok" without one.
-func outcome(refusal *Refusal) string {
+// outcomeLabel returns the label of an error: "ok" without one.
+func outcomeLabel(refusal *Refusal) string {
 	if refusal == nil {
 		return "ok"
 	}

@@ -15,18 +15,18 @@ func TestMetrics_startAtZero(t *testing.T) {
 		t.Fatal(err)
 	}
 	outcomes := map[string]bool{"ok": true}
-	elsewhere := 0 // whose sign-in never gets as far as a callback
+	nonCallbackReasons := 0 // whose sign-in never gets as far as a callback
 	for _, constant := range regexp.MustCompile(`(?m)^\tReason\w+ +Reason = "(\w+)"`).FindAllStringSubmatch(string(source), -1) {
 		outcomes[constant[1]] = true
-		if _, known := classes[Reason(constant[1])]; !known {
+		if _, known := reasonClasses[Reason(constant[1])]; !known {
 			t.Errorf("reason %s has no class", constant[1])
 		}
 		if Reason(constant[1]).Class() == ClassUnknown {
-			elsewhere++
+			nonCallbackReasons++
 		}
 	}
-	if len(outcomes) != len(classes)+1 {
-		t.Errorf("%d reasons are declared, %d have a class", len(outcomes)-1, len(classes))
+	if len(outcomes) != len(reasonClasses)+1 {
+		t.Errorf("%d reasons are declared, %d have a class", len(outcomes)-1, len(reasonClasses))
 	}
 	registry := prometheus.NewRegistry()
 	NewMetrics(registry)
@@ -41,7 +41,7 @@ func TestMetrics_startAtZero(t *testing.T) {
 	for name, want := range map[string]int{
 		"domicile_session_checks_total": 3,
 		"domicile_signin_starts_total":  8,
-		"domicile_signins_total":        len(outcomes) - elsewhere,
+		"domicile_signins_total":        len(outcomes) - nonCallbackReasons,
 		"domicile_idp_request_seconds":  4,
 
 		"domicile_oidc_provider_refreshes_total":  2,

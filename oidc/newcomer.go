@@ -14,44 +14,44 @@ import (
 )
 
 const (
-	maxDisplayName = 200
-	admissions     = 3 // attempts to find or create a user, if concurrent sign-ins create the same one
+	maxDisplayName     = 200
+	maxResolveAttempts = 3 // attempts to find or create a user, if concurrent sign-ins create the same one
 )
 
-// admission is the user of an identity, in the organization's current state.
-type admission struct {
+// resolvedUser is the user of an identity, in the organization's current state.
+type resolvedUser struct {
 	user   *directory.User
 	policy directory.SignInPolicy
 	level  uint64 // of the ledger
 }
 
-// admit finds the user of an identity, or creates one if the organization allows just-in-time users.
-func (s *Service) admit(ctx context.Context, connection *directory.Connection, id *identity) (admission, *Refusal) {
-	for range admissions {
+// findOrCreateUser finds the user of an identity, or creates one if the organization allows just-in-time users.
+func (s *Service) findOrCreateUser(ctx context.Context, connection *directory.Connection, id *identity) (resolvedUser, *Refusal) {
+	for range maxResolveAttempts {
 		// Confirmed, so that a person who was provisioned a moment ago on another node is known here.
 		view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
-			return admission{}, refuse(ReasonUnavailable, err)
+			return resolvedUser{}, refuse(ReasonUnavailable, err)
 		}
 		o, ok := view.Organization(connection.Organization)
 		if !ok {
-			return admission{}, refuse(ReasonConnectionChanged, nil)
+			return resolvedUser{}, refuse(ReasonConnectionChanged, nil)
 		}
-		found := admission{policy: o.Record().SignIn, level: view.Level()}
+		found := resolvedUser{policy: o.Record().SignIn, level: view.Level()}
 		var refusal *Refusal
-		found.user, refusal = s.recognize(ctx, o, connection, id)
+		found.user, refusal = s.findUser(ctx, o, connection, id)
 		if refusal == nil {
-			return found, s.untie(ctx, connection, contradicted(o, connection, id, found.user))
+			return found, s.deleteLinks(ctx, connection, conflictingLinks(o, connection, id, found.user))
 		}
 		if refusal.Reason != ReasonNotProvisioned || !connection.JustInTime {
-			return admission{}, refusal
+			return resolvedUser{}, refusal
 		}
 		if o.Record().Suspended {
-			return admission{}, refuse(ReasonSuspended, nil)
+			return resolvedUser{}, refuse(ReasonSuspended, nil)
 		}
-		fields, refusal := newcomer(o, connection, id)
+		fields, refusal := jitUserFields(o, connection, id)
 		if refusal != nil {
-			return admission{}, refusal
+			return resolvedUser{}, refusal
 		}
 		found.user, err = s.createUser(ctx, connection, fields)
 		switch directory.KindOf(err) {
@@ -59,47 +59,47 @@ func (s *Service) admit(ctx context.Context, connection *directory.Connection, i
 			return found, nil
 		case directory.KindConflict: // somebody was faster
 		case directory.KindUnavailable, directory.KindExpired:
-			return admission{}, refuse(ReasonUnavailable, err)
+			return resolvedUser{}, refuse(ReasonUnavailable, err)
 		default:
-			return admission{}, refuse(ReasonInternal, err)
+			return resolvedUser{}, refuse(ReasonInternal, err)
 		}
 	}
-	return admission{}, refuse(ReasonNewcomerTaken, nil)
+	return resolvedUser{}, refuse(ReasonNewcomerTaken, nil)
 }
 
-// recognize finds the user of an identity. The userinfo endpoint is asked only if the ID token's claims match no user, and if
+// findUser finds the user of an identity. The userinfo endpoint is asked only if the ID token's claims match no user, and if
 // it does not respond, people who can be signed in without it still are.
-func (s *Service) recognize(ctx context.Context, o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
-	user, refusal := whois(o, connection, id)
-	if refusal == nil || refusal.Reason != ReasonNotProvisioned || id.more == nil {
+func (s *Service) findUser(ctx context.Context, o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
+	user, refusal := matchUser(o, connection, id)
+	if refusal == nil || refusal.Reason != ReasonNotProvisioned || id.userinfo == nil {
 		return user, refusal
 	}
-	asked := s.askUserinfo(ctx, id)
-	if asked != nil && (asked.Reason == ReasonUserinfoSubject || !connection.JustInTime || id.email == "") {
-		return nil, asked
+	fetchRefusal := s.fetchUserinfo(ctx, id)
+	if fetchRefusal != nil && (fetchRefusal.Reason == ReasonUserinfoSubject || !connection.JustInTime || id.email == "") {
+		return nil, fetchRefusal
 	}
-	return whois(o, connection, id)
+	return matchUser(o, connection, id)
 }
 
-// untie deletes links that contradict the directory, and ends the sessions that were opened through them.
-func (s *Service) untie(ctx context.Context, connection *directory.Connection, links []*directory.Link) *Refusal {
+// deleteLinks deletes links that contradict the directory, and ends the sessions that were opened through them.
+func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connection, links []*directory.Link) *Refusal {
 	for _, link := range links {
 		_, err := propose(ctx, s.deps.Proposer, command.Command{
 			Organization: connection.Organization, Actor: "connection:" + string(connection.ID),
 			Payload: &command.DeleteLink{Connection: link.Connection, Issuer: link.Issuer, Subject: link.Subject},
 		})
 		if err != nil && directory.KindOf(err) != directory.KindNotFound { // somebody was faster
-			return refuse(ledgerReason(err), err).of(link.User)
+			return refuse(ledgerReason(err), err).withUser(link.User)
 		}
 	}
 	return nil
 }
 
-// newcomer returns the user to create for an unknown identity. The provider must vouch for the e-mail address, and the address
+// jitUserFields returns the user to create for an unknown identity. The provider must vouch for the e-mail address, and the address
 // must be in a domain of the organization that belongs to the connection. It must not be the root user's or an emergency
 // address. If the identity's id, name or address belongs to an existing or deleted user, no user is created: somebody whose
 // access was removed does not get it back by signing in.
-func newcomer(o *state.Organization, connection *directory.Connection, id *identity) (command.UserFields, *Refusal) {
+func jitUserFields(o *state.Organization, connection *directory.Connection, id *identity) (command.UserFields, *Refusal) {
 	org := o.Record()
 	address := strings.TrimSpace(id.email)
 	keys := []string{directory.Fold(address)}
@@ -111,14 +111,14 @@ func newcomer(o *state.Organization, connection *directory.Connection, id *ident
 			return command.UserFields{}, refuse(ReasonNewcomerReserved, nil)
 		}
 	}
-	if reason := distrusted(o, connection, id); reason != "" {
+	if reason := checkEmailTrusted(o, connection, id); reason != "" {
 		return command.UserFields{}, refuse(reason, nil)
 	}
-	if reason, user := resembled(o, id.external, keys); reason != "" {
-		return command.UserFields{}, refuse(reason, nil).of(user)
+	if reason, user := findConflictingUser(o, id.external, keys); reason != "" {
+		return command.UserFields{}, refuse(reason, nil).withUser(user)
 	}
 	person := directory.Person{
-		UserName: id.userName(address), ExternalID: id.external, DisplayName: displayable(id.name), Email: address,
+		UserName: id.userName(address), ExternalID: id.external, DisplayName: sanitizeDisplayName(id.name), Email: address,
 	}
 	if len(person.ExternalID) > maxSubject {
 		person.ExternalID = ""
@@ -129,10 +129,10 @@ func newcomer(o *state.Organization, connection *directory.Connection, id *ident
 	}, nil
 }
 
-// distrusted returns the reason why the provider does not vouch for an identity's address; empty if it does.
-func distrusted(o *state.Organization, connection *directory.Connection, id *identity) Reason {
+// checkEmailTrusted returns the reason why the provider does not vouch for an identity's address; empty if it does.
+func checkEmailTrusted(o *state.Organization, connection *directory.Connection, id *identity) Reason {
 	switch {
-	case !o.Authoritative(connection, emailDomain(strings.TrimSpace(id.email))):
+	case !o.IsAuthoritative(connection, emailDomain(strings.TrimSpace(id.email))):
 		return ReasonNewcomerDomain
 	case !id.emailVerified:
 		return ReasonNewcomerEmail
@@ -147,28 +147,28 @@ func (id *identity) userName(address string) string {
 		return address
 	}
 	name := id.usernames[0]
-	if len(name) > maxHint || strings.ContainsFunc(name, notInName) || strings.Contains(name, "@") {
+	if len(name) > maxHint || strings.ContainsFunc(name, isInvalidInUserName) || strings.Contains(name, "@") {
 		return address
 	}
 	return name
 }
 
-func notInName(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }
+func isInvalidInUserName(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }
 
-// displayable keeps what a page can show of a name.
-func displayable(name string) string {
+// sanitizeDisplayName keeps what a page can show of a name.
+func sanitizeDisplayName(name string) string {
 	visible := strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r
 		}
 		return -1
 	}, name)
-	return directory.Cut(strings.TrimSpace(visible), maxDisplayName)
+	return directory.Truncate(strings.TrimSpace(visible), maxDisplayName)
 }
 
-// resembled looks for an existing or deleted user with this external id or one of these names and addresses, all folded. It returns the
+// findConflictingUser looks for an existing or deleted user with this external id or one of these names and addresses, all folded. It returns the
 // reason to refuse a new user, and the match; empty if there is none.
-func resembled(o *state.Organization, external string, keys []string) (Reason, directory.ResourceID) {
+func findConflictingUser(o *state.Organization, external string, keys []string) (Reason, directory.ResourceID) {
 	var live []*directory.User
 	if external != "" {
 		live = slices.AppendSeq(live, o.UsersByExternalID(external))

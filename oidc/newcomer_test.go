@@ -10,52 +10,52 @@ import (
 	"domicile/scim/schema"
 )
 
-// newcomers is a flow whose organization wants newcomers.
-func newcomers(t *testing.T) *flow {
+// newJITFlow is a flow whose organization wants newcomers.
+func newJITFlow(t *testing.T) *flow {
 	t.Helper()
 	f := newFlow(t, command.SecondLevel)
 	f.settings.JustInTime = true
-	f.connect(flowSecret, "")
-	f.must(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+	f.putConnection(flowSecret, "")
+	f.mustApply(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example", "acme.test"}, RootEmail: "root@acme.example",
 		BreakGlass: []string{"glass@acme.example"}, Profile: directory.ProfileInterop,
 	}})
 	return f
 }
 
-// TestFlow_newcomer: an unknown person of one of the organization's domains becomes a user, once.
-func TestFlow_newcomer(t *testing.T) {
-	f := newcomers(t)
-	f.person("sub-new", "New@acme.example", nil)
-	session := f.succeeds("New@acme.example")
+// TestJIT_createsUserOnce: an unknown person of one of the organization's domains becomes a user, once.
+func TestJIT_createsUserOnce(t *testing.T) {
+	f := newJITFlow(t)
+	f.addAccount("sub-new", "New@acme.example", nil)
+	session := f.mustSignIn("New@acme.example")
 	user, ok := f.organization().User(session.User)
 	if !ok || user.Source != directory.SourceJIT || !user.Active || user.UserName != "New@acme.example" ||
 		user.UserNameKey != "new@acme.example" || user.ExternalID != "sub-new" || user.DisplayName != "Name of sub-new" ||
 		user.Email() != "new@acme.example" {
 		t.Errorf("%+v", user)
 	}
-	again := f.succeeds("New@acme.example")
-	if again.User != session.User || f.counted("domicile_oidc_just_in_time_users_total") != 1 {
+	second := f.mustSignIn("New@acme.example")
+	if second.User != session.User || f.counterValue("domicile_oidc_just_in_time_users_total") != 1 {
 		t.Error("the second sign-in made another user")
 	}
 	// An owner undid the link: the person is found again.
-	f.must(&command.DeleteLink{Connection: connection, Issuer: f.provider.Issuer(), Subject: "sub-new"})
-	if f.succeeds("New@acme.example").User != session.User {
+	f.mustApply(&command.DeleteLink{Connection: connection, Issuer: f.provider.Issuer(), Subject: "sub-new"})
+	if f.mustSignIn("New@acme.example").User != session.User {
 		t.Error("the person became somebody else")
 	}
 }
 
-// TestFlow_newcomerRefused: people who do not become users.
-func TestFlow_newcomerRefused(t *testing.T) {
-	f := newcomers(t)
-	f.user(directory.SourceSCIM, "known", "E-known", false)
-	f.user(directory.SourceSCIM, "inactive", "", false, "inactive@acme.example")
-	f.user(directory.SourceSCIM, "gone", "E-gone", true, "gone@acme.example")
-	f.must(&command.DeleteUser{ID: "gone"})
-	f.user(directory.SourceSCIM, "twin-1", "", true, "twin@acme.example")
-	f.user(directory.SourceSCIM, "twin-2", "", true, "twin@acme.example")
-	f.alice(nil)
-	f.succeeds("alice@acme.example")
+// TestJIT_refusesIneligibleIdentities: people who do not become users.
+func TestJIT_refusesIneligibleIdentities(t *testing.T) {
+	f := newJITFlow(t)
+	f.addUser(directory.SourceSCIM, "known", "E-known", false)
+	f.addUser(directory.SourceSCIM, "inactive", "", false, "inactive@acme.example")
+	f.addUser(directory.SourceSCIM, "gone", "E-gone", true, "gone@acme.example")
+	f.mustApply(&command.DeleteUser{ID: "gone"})
+	f.addUser(directory.SourceSCIM, "twin-1", "", true, "twin@acme.example")
+	f.addUser(directory.SourceSCIM, "twin-2", "", true, "twin@acme.example")
+	f.addAlice(nil)
+	f.mustSignIn("alice@acme.example")
 	before := f.FSM.View().Seq()
 	for _, test := range []struct {
 		name, subject, email string
@@ -84,8 +84,8 @@ func TestFlow_newcomerRefused(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			f.t = t
 			f.provider.RemoveUser("sub-alice")
-			f.person(test.subject, test.email, test.claims)
-			f.fails(test.email, test.want)
+			f.addAccount(test.subject, test.email, test.claims)
+			f.wantSignInRefused(test.email, test.want)
 			f.provider.RemoveUser(test.subject)
 			if test.want.Class() != ClassNotProvisioned {
 				t.Error("the page tells who exists")
@@ -97,56 +97,56 @@ func TestFlow_newcomerRefused(t *testing.T) {
 	}
 	f.t = t
 	f.settings.JustInTime = false
-	f.connect(flowSecret, "")
-	f.person("sub-x", "x@acme.example", nil)
-	f.fails("x@acme.example", ReasonNotProvisioned)
+	f.putConnection(flowSecret, "")
+	f.addAccount("sub-x", "x@acme.example", nil)
+	f.wantSignInRefused("x@acme.example", ReasonNotProvisioned)
 }
 
-// TestFlow_newcomerTwice: two sign-ins of the same new person at once give one user.
-func TestFlow_newcomerTwice(t *testing.T) {
-	f := newcomers(t)
-	f.person("sub-new", "new@acme.example", nil)
-	_, first := f.walk(StartRequest{Connection: connection}, "new@acme.example")
-	_, second := f.walk(StartRequest{Connection: connection}, "new@acme.example")
-	answers := make(chan SignedIn, 2)
+// TestJIT_concurrentSignInsCreateOneUser: two sign-ins of the same new person at once give one user.
+func TestJIT_concurrentSignInsCreateOneUser(t *testing.T) {
+	f := newJITFlow(t)
+	f.addAccount("sub-new", "new@acme.example", nil)
+	_, first := f.runUntilCallback(StartRequest{Connection: connection}, "new@acme.example")
+	_, second := f.runUntilCallback(StartRequest{Connection: connection}, "new@acme.example")
+	results := make(chan SignedIn, 2)
 	for _, callback := range []Callback{first, second} {
 		go func() {
-			done, err := f.service.Finish(f.t.Context(), callback)
+			result, err := f.service.Finish(f.t.Context(), callback)
 			if err != nil {
 				f.t.Error(err)
 			}
-			answers <- done
+			results <- result
 		}()
 	}
-	one, other := <-answers, <-answers
+	one, other := <-results, <-results
 	if one.User == nil || other.User == nil || one.User.ID != other.User.ID {
 		t.Error("two users")
 	}
 }
 
-// TestFlow_newcomerFaster: somebody who is provisioned between our look and our write is found.
-func TestFlow_newcomerFaster(t *testing.T) {
-	f := newcomers(t)
-	f.person("sub-new", "new@acme.example", nil)
-	f.Before(func(c command.Command) error {
-		if _, ours := c.Payload.(*command.CreateUser); ours {
-			f.user(directory.SourceSCIM, "new@acme.example", "", true, "new@acme.example")
-			f.Before(nil)
+// TestJIT_findsConcurrentlyProvisionedUser: somebody who is provisioned between our look and our write is found.
+func TestJIT_findsConcurrentlyProvisionedUser(t *testing.T) {
+	f := newJITFlow(t)
+	f.addAccount("sub-new", "new@acme.example", nil)
+	f.BeforeApply(func(c command.Command) error {
+		if _, ok := c.Payload.(*command.CreateUser); ok {
+			f.addUser(directory.SourceSCIM, "new@acme.example", "", true, "new@acme.example")
+			f.BeforeApply(nil)
 		}
 		return nil
 	})
-	session := f.succeeds("new@acme.example")
+	session := f.mustSignIn("new@acme.example")
 	if user, _ := f.organization().User(session.User); user.Source != directory.SourceSCIM {
 		t.Errorf("%+v", user)
 	}
 }
 
-func TestNewcomer_names(t *testing.T) {
-	f := newcomers(t)
+func TestJIT_sanitizesNames(t *testing.T) {
+	f := newJITFlow(t)
 	for _, test := range []struct {
-		usernames      []string
-		name           string
-		userName, show string
+		usernames             []string
+		name                  string
+		userName, displayName string
 	}{
 		{nil, "", "x@acme.example", "x@acme.example"},
 		{[]string{"jdoe"}, " J. Doe ", "jdoe", "J. Doe"},
@@ -155,15 +155,15 @@ func TestNewcomer_names(t *testing.T) {
 		{[]string{"j\u200bdoe"}, "", "x@acme.example", "x@acme.example"},
 	} {
 		id := identity{email: "x@acme.example", emailVerified: true, usernames: test.usernames, name: test.name, external: "E"}
-		fields, refusal := newcomer(f.organization(), new(directory.Connection), &id)
-		if refusal != nil || fields.UserName != test.userName || fields.DisplayName != test.show {
+		fields, refusal := jitUserFields(f.organization(), new(directory.Connection), &id)
+		if refusal != nil || fields.UserName != test.userName || fields.DisplayName != test.displayName {
 			t.Errorf("%q: %+v, %v", test.usernames, fields, refusal)
 		}
 	}
 }
 
-// TestPerson_document: the document is the one that the SCIM service would keep.
-func TestPerson_document(t *testing.T) {
+// TestPerson_documentMatchesSCIMEncoding: the document is the one that the SCIM service would keep.
+func TestPerson_documentMatchesSCIMEncoding(t *testing.T) {
 	for _, person := range []directory.Person{
 		{UserName: "x@acme.example", Email: "x@acme.example"},
 		{UserName: `Zoë "<&>" \`, ExternalID: "7", DisplayName: "Zoë <b>", Email: "Z@acme.example"},
@@ -184,12 +184,12 @@ func TestPerson_document(t *testing.T) {
 	}
 }
 
-// TestFlow_newcomerThin: claims that the ID token omits are requested.
-func TestFlow_newcomerThin(t *testing.T) {
-	f := newcomers(t)
-	f.person("sub-new", "new@acme.example", nil)
+// TestJIT_fetchesMissingClaims: claims that the ID token omits are requested.
+func TestJIT_fetchesMissingClaims(t *testing.T) {
+	f := newJITFlow(t)
+	f.addAccount("sub-new", "new@acme.example", nil)
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.ThinToken}})
-	session := f.succeeds("new@acme.example")
+	session := f.mustSignIn("new@acme.example")
 	if user, _ := f.organization().User(session.User); user.DisplayName != "Name of sub-new" {
 		t.Errorf("%+v", user)
 	}

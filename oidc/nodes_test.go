@@ -19,95 +19,95 @@ type region struct {
 func newRegion(t *testing.T, nodes int) *region {
 	t.Helper()
 	r := &region{flow: newFlow(t, command.SecondLevel)}
-	r.alice(nil)
+	r.addAlice(nil)
 	r.Stop(time.Unix(2e9, 0))
 	for range nodes {
-		r.serve()
+		r.restart()
 		r.nodes = append(r.nodes, r.service)
 	}
 	return r
 }
 
-// at has node n speak from now on.
-func (r *region) at(n int) *region {
+// useNode has node n speak from now on.
+func (r *region) useNode(n int) *region {
 	r.service = r.nodes[n]
 	return r
 }
 
-// job runs the leader's.
-func (r *region) job() {
+// runRefreshJob runs the leader's.
+func (r *region) runRefreshJob() {
 	r.t.Helper()
 	if err := r.nodes[0].RefreshProviders(r.t.Context()); err != nil {
 		r.t.Fatal(err)
 	}
-	r.settleAll()
+	r.flushAllNodes()
 }
 
-func (r *region) settleAll() {
+func (r *region) flushAllNodes() {
 	for n := range r.nodes {
-		r.at(n).settle()
+		r.useNode(n).flushDocuments()
 	}
 }
 
-// asked returns how often discovery document and keys were asked for since it was called last.
-func (r *region) asked() (discovery, keys int) {
+// takeFetchCounts returns how often discovery document and keys were asked for since it was called last.
+func (r *region) takeFetchCounts() (discovery, keys int) {
 	discovery, keys = r.provider.Count(oidctest.EndpointDiscovery), r.provider.Count(oidctest.EndpointKeys)
 	r.provider.ResetRequests()
 	return discovery, keys
 }
 
-func (r *region) wantAsked(what string, discovery, keys int) {
+func (r *region) wantFetches(step string, discovery, keys int) {
 	r.t.Helper()
-	if d, k := r.asked(); d != discovery || k != keys {
-		r.t.Errorf("%s: the provider was asked %d times for its discovery document and %d for its keys, want %d and %d", what, d, k, discovery, keys)
+	if d, k := r.takeFetchCounts(); d != discovery || k != keys {
+		r.t.Errorf("%s: the provider was asked %d times for its discovery document and %d for its keys, want %d and %d", step, d, k, discovery, keys)
 	}
 }
 
-// TestNodes_askOnce: after one node has fetched a document, the others take it from the ledger, also when keys rotate.
-func TestNodes_askOnce(t *testing.T) {
+// TestNodes_fetchEachDocumentOnce: after one node has fetched a document, the others take it from the ledger, also when keys rotate.
+func TestNodes_fetchEachDocumentOnce(t *testing.T) {
 	r := newRegion(t, 3)
 	for n := range r.nodes {
-		r.at(n).succeeds("alice@acme.example")
-		r.settleAll()
+		r.useNode(n).mustSignIn("alice@acme.example")
+		r.flushAllNodes()
 	}
-	r.wantAsked("the first sign-ins of three nodes", 1, 1)
+	r.wantFetches("the first sign-ins of three nodes", 1, 1)
 
 	if err := r.provider.Rotate(); err != nil {
 		t.Fatal(err)
 	}
 	r.Advance(time.Minute)
 	for n := range r.nodes {
-		r.at(n).succeeds("alice@acme.example")
-		r.settleAll()
+		r.useNode(n).mustSignIn("alice@acme.example")
+		r.flushAllNodes()
 	}
-	r.wantAsked("a key that nobody knew", 0, 1)
+	r.wantFetches("a key that nobody knew", 0, 1)
 
 	r.Advance(keysFresh + time.Second)
 	for n := range r.nodes {
-		r.at(n).succeeds("alice@acme.example")
-		r.settleAll()
+		r.useNode(n).mustSignIn("alice@acme.example")
+		r.flushAllNodes()
 	}
-	r.wantAsked("keys that are no longer fresh", 0, 1)
+	r.wantFetches("keys that are no longer fresh", 0, 1)
 }
 
-// TestNodes_aDay: in a region at rest the leader alone asks, and writes as often.
-func TestNodes_aDay(t *testing.T) {
+// TestNodes_onlyLeaderFetchesInSteadyState: in a region at rest the leader alone asks, and writes as often.
+func TestNodes_onlyLeaderFetchesInSteadyState(t *testing.T) {
 	r := newRegion(t, 2)
-	r.job()
+	r.runRefreshJob()
 	start, writes := r.FSM.View().Seq(), 0
 	for minute := 0; minute < 24*60; minute += 5 {
 		r.Advance(5 * time.Minute)
 		if minute%15 == 0 {
 			before := r.FSM.View().Seq()
-			r.job()
+			r.runRefreshJob()
 			writes += int(r.FSM.View().Seq() - before)
 		}
 		if minute%20 == 0 {
-			r.at(minute / 20 % 2).succeeds("alice@acme.example")
-			r.settleAll()
+			r.useNode(minute / 20 % 2).mustSignIn("alice@acme.example")
+			r.flushAllNodes()
 		}
 	}
-	d, k := r.asked()
+	d, k := r.takeFetchCounts()
 	if k < 96 || k > 98 || d < 23 || d > 26 {
 		t.Errorf("in a day the provider was asked %d times for its discovery document and %d for its keys", d, k)
 	}
@@ -120,62 +120,62 @@ func TestNodes_aDay(t *testing.T) {
 	}
 }
 
-// TestNodes_maxAge: the region asks as often as the provider says, whichever node is asked.
-func TestNodes_maxAge(t *testing.T) {
+// TestNodes_honorCacheControl: the region asks as often as the provider says, whichever node is asked.
+func TestNodes_honorCacheControl(t *testing.T) {
 	r := newRegion(t, 2)
 	r.provider.SetCacheControl(oidctest.EndpointKeys, "public, max-age=21600")
 	r.provider.SetCacheControl(oidctest.EndpointDiscovery, "max-age=1") // five minutes, that is
-	r.job()
-	r.at(1).succeeds("alice@acme.example")
-	r.wantAsked("at first", 1, 1)
-	if p, _ := r.FSM.View().Provider(r.provider.Issuer()); p.Keys.Life != 21600_000_000 || p.Metadata.Life != 300_000_000 {
-		t.Fatalf("the ledger has %+v, %+v", p.Metadata.Life, p.Keys.Life)
+	r.runRefreshJob()
+	r.useNode(1).mustSignIn("alice@acme.example")
+	r.wantFetches("at first", 1, 1)
+	if p, _ := r.FSM.View().Provider(r.provider.Issuer()); p.Keys.TTL != 21600_000_000 || p.Metadata.TTL != 300_000_000 {
+		t.Fatalf("the ledger has %+v, %+v", p.Metadata.TTL, p.Keys.TTL)
 	}
 	for range 3 {
 		r.Advance(6 * time.Minute)
-		r.at(1).succeeds("alice@acme.example")
-		r.at(1).settle()
-		r.at(0).succeeds("alice@acme.example")
+		r.useNode(1).mustSignIn("alice@acme.example")
+		r.useNode(1).flushDocuments()
+		r.useNode(0).mustSignIn("alice@acme.example")
 	}
-	r.wantAsked("a discovery document of five minutes", 3, 0)
+	r.wantFetches("a discovery document of five minutes", 3, 0)
 	for range 20 {
 		r.Advance(15 * time.Minute)
-		r.job()
+		r.runRefreshJob()
 	}
-	r.wantAsked("keys of six hours, after five", 20, 0)
+	r.wantFetches("keys of six hours, after five", 20, 0)
 	r.Advance(45 * time.Minute)
-	r.job()
-	r.at(1).succeeds("alice@acme.example")
-	r.wantAsked("before they are over", 1, 1)
+	r.runRefreshJob()
+	r.useNode(1).mustSignIn("alice@acme.example")
+	r.wantFetches("before they are over", 1, 1)
 }
 
-// TestNodes_newLeader: a node that begins to lead asks for nothing that the leader before it has had.
-func TestNodes_newLeader(t *testing.T) {
+// TestNodes_newLeaderReusesStoredDocuments: a node that begins to lead asks for nothing that the leader before it has had.
+func TestNodes_newLeaderReusesStoredDocuments(t *testing.T) {
 	r := newRegion(t, 1)
-	r.job()
-	r.asked()
+	r.runRefreshJob()
+	r.takeFetchCounts()
 	r.Advance(time.Minute)
-	r.serve()
+	r.restart()
 	r.nodes = []*Service{r.service}
-	r.job()
-	r.wantAsked("a minute later", 0, 0)
+	r.runRefreshJob()
+	r.wantFetches("a minute later", 0, 0)
 }
 
-// TestNodes_moved: a move is kept once, whichever nodes see it, and said by the node that saw it.
-func TestNodes_moved(t *testing.T) {
+// TestNodes_recordEndpointChangeOnce: a move is kept once, whichever nodes see it, and said by the node that saw it.
+func TestNodes_recordEndpointChangeOnce(t *testing.T) {
 	r := newRegion(t, 3)
 	for n := range r.nodes {
-		r.at(n).succeeds("alice@acme.example")
-		r.settleAll()
+		r.useNode(n).mustSignIn("alice@acme.example")
+		r.flushAllNodes()
 	}
 	r.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}})
 	r.Advance(2 * time.Hour)
 	for _, node := range r.nodes { // all ask before one writes
-		if _, err := node.providers.Of(r.provider.Issuer()).NewerMetadata(t.Context()); err != nil {
+		if _, err := node.providers.Provider(r.provider.Issuer()).NewerMetadata(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	r.settleAll()
+	r.flushAllNodes()
 	p, _ := r.FSM.View().Provider(r.provider.Issuer())
 	host := strings.TrimPrefix(r.provider.Issuer(), "http://")
 	want := directory.ProviderMove{Endpoint: "authorization_endpoint", From: host, To: "foreign.example", At: directory.Time(r.Now().UnixMicro())}
@@ -184,7 +184,7 @@ func TestNodes_moved(t *testing.T) {
 	}
 	r.provider.Script(oidctest.Faults{})
 	r.Advance(2 * time.Hour)
-	r.job()
+	r.runRefreshJob()
 	if p, _ = r.FSM.View().Provider(r.provider.Issuer()); len(p.Moves) != 2 || p.Moves[1].To != host {
 		t.Errorf("moves %+v", p.Moves)
 	}

@@ -8,25 +8,25 @@ import (
 	"domicile/fsm/state"
 )
 
-// causeOwn is why a session ended, in audit.
-const causeOwn = "person"
+// causeSelf is why a session ended, in audit.
+const causeSelf = "person"
 
 // Sessions lists the sessions of the signed-in person, oldest first, including the current one. The error is a *directory.Error:
 // KindForbidden for a break-glass session, KindUnavailable.
-func (s *Service) Sessions(ctx context.Context, who Who) ([]*directory.Session, error) {
-	if who.Kind == directory.SessionBreakGlass {
+func (s *Service) Sessions(ctx context.Context, principal Principal) ([]*directory.Session, error) {
+	if principal.Kind == directory.SessionBreakGlass {
 		return nil, directory.Errorf(directory.KindForbidden, "", "a break-glass session is for the settings of connections only")
 	}
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, err
 	}
-	o, ok := view.Organization(who.Organization.ID)
+	o, ok := view.Organization(principal.Organization.ID)
 	if !ok {
 		return nil, nil
 	}
 	var sessions []*directory.Session
-	for session := range o.SessionsOf(who.User.Number) {
+	for session := range o.SessionsOf(principal.User.Number) {
 		if !session.Expired(s.now()) {
 			sessions = append(sessions, session)
 		}
@@ -36,14 +36,14 @@ func (s *Service) Sessions(ctx context.Context, who Who) ([]*directory.Session, 
 
 // EndSession ends one session of the signed-in person, on every node as soon as it applies. The error is a *directory.Error:
 // KindNotFound if the person has no such session; otherwise see Sessions.
-func (s *Service) EndSession(ctx context.Context, who Who, id directory.SessionID) error {
-	sessions, err := s.Sessions(ctx, who)
+func (s *Service) EndSession(ctx context.Context, principal Principal, id directory.SessionID) error {
+	sessions, err := s.Sessions(ctx, principal)
 	if err != nil {
 		return err
 	}
 	for _, session := range sessions {
 		if session.ID == id {
-			return s.end(ctx, who, id)
+			return s.endOwnSession(ctx, principal, id)
 		}
 	}
 	return directory.Errorf(directory.KindNotFound, "", "you have no session with this id")
@@ -51,17 +51,17 @@ func (s *Service) EndSession(ctx context.Context, who Who, id directory.SessionI
 
 // EndOtherSessions ends all sessions of the signed-in person except the current one, and counts them. After an error, some may have
 // ended. Errors: see Sessions.
-func (s *Service) EndOtherSessions(ctx context.Context, who Who) (int, error) {
-	sessions, err := s.Sessions(ctx, who)
+func (s *Service) EndOtherSessions(ctx context.Context, principal Principal) (int, error) {
+	sessions, err := s.Sessions(ctx, principal)
 	if err != nil {
 		return 0, err
 	}
 	ended := 0
 	for _, session := range sessions {
-		if session.ID == who.Session.ID {
+		if session.ID == principal.Session.ID {
 			continue
 		}
-		if err := s.end(ctx, who, session.ID); err != nil {
+		if err := s.endOwnSession(ctx, principal, session.ID); err != nil {
 			return ended, err
 		}
 		ended++
@@ -69,10 +69,10 @@ func (s *Service) EndOtherSessions(ctx context.Context, who Who) (int, error) {
 	return ended, nil
 }
 
-func (s *Service) end(ctx context.Context, who Who, id directory.SessionID) error {
+func (s *Service) endOwnSession(ctx context.Context, principal Principal, id directory.SessionID) error {
 	_, err := propose(ctx, s.deps.Proposer, command.Command{
-		Organization: who.Organization.ID, Actor: "user:" + string(who.User.ID),
-		Payload: &command.EndSessions{ID: id, User: who.User.ID, Cause: causeOwn},
+		Organization: principal.Organization.ID, Actor: "user:" + string(principal.User.ID),
+		Payload: &command.EndSessions{ID: id, User: principal.User.ID, Cause: causeSelf},
 	})
 	return err
 }

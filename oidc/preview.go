@@ -16,24 +16,24 @@ func LocksOut(before, after *state.View, organization directory.OrganizationID, 
 	if !ok {
 		return false
 	}
-	attempts := attemptsOf(before, o, user)
+	attempts := possibleSignIns(before, o, user)
 	return !canSignIn(after, organization, user.ID, attempts, now) && canSignIn(before, organization, user.ID, attempts, now)
 }
 
-// attempt is a sign-in through an account at an identity provider.
-type attempt struct {
+// simulatedSignIn is a sign-in through an account at an identity provider.
+type simulatedSignIn struct {
 	start      StartRequest
 	connection *directory.Connection // whose provider has the account
 	identity   identity
 }
 
-// attemptsOf returns an attempt for each account that a user has, or presumably has, at an identity provider: the linked ones, and one
+// possibleSignIns returns an attempt for each account that a user has, or presumably has, at an identity provider: the linked ones, and one
 // at each provider that is responsible for their address. A change of our settings gives nobody an account at another provider.
-func attemptsOf(view *state.View, o *state.Organization, user *directory.User) []attempt {
+func possibleSignIns(view *state.View, o *state.Organization, user *directory.User) []simulatedSignIn {
 	address := cmp.Or(user.Email(), user.UserName)
 	start := StartRequest{OrganizationSlug: o.Record().Slug, Email: address}
 	routed, _ := findConnection(view, start)
-	var attempts []attempt
+	var attempts []simulatedSignIn
 	usable := false // whether a link is through an enabled connection
 	for link := range o.LinksOf(user.ID) {
 		connection, ok := o.Connection(link.Connection)
@@ -41,7 +41,7 @@ func attemptsOf(view *state.View, o *state.Organization, user *directory.User) [
 			continue
 		}
 		usable = usable || connection.Enabled
-		a := attempt{start, connection, presumedIdentity(o, connection, user)}
+		a := simulatedSignIn{start, connection, presumedIdentity(o, connection, user)}
 		a.identity.issuer, a.identity.subject = link.Issuer, link.Subject
 		if routed == nil || routed.ID != connection.ID { // The user starts at the provider, or with the connection's own link.
 			a.start = StartRequest{Connection: connection.ID}
@@ -51,8 +51,8 @@ func attemptsOf(view *state.View, o *state.Organization, user *directory.User) [
 	for connection := range o.Connections() {
 		// An address without a responsible connection still leads to one. That is the best guess, unless the user signs in through another.
 		fallback := routed != nil && routed.ID == connection.ID && !usable
-		if connection.Enabled && (fallback || o.Authoritative(connection, emailDomain(address))) && !linkedThrough(o, connection, user) {
-			attempts = append(attempts, attempt{start, connection, presumedIdentity(o, connection, user)})
+		if connection.Enabled && (fallback || o.IsAuthoritative(connection, emailDomain(address))) && !hasLinkOnConnection(o, connection, user) {
+			attempts = append(attempts, simulatedSignIn{start, connection, presumedIdentity(o, connection, user)})
 		}
 	}
 	return attempts
@@ -62,31 +62,31 @@ func attemptsOf(view *state.View, o *state.Organization, user *directory.User) [
 func presumedIdentity(o *state.Organization, connection *directory.Connection, user *directory.User) identity {
 	id := identity{
 		issuer: connection.Issuer, external: user.ExternalID, usernames: []string{user.UserName},
-		email: cmp.Or(user.Email(), user.UserName), emailVerified: true, shared: profileOf(connection).DomainClaim != "",
+		email: cmp.Or(user.Email(), user.UserName), emailVerified: true, shared: providerProfile(connection).DomainClaim != "",
 	}
 	id.domain = emailDomain(id.email)
-	if org := o.Record(); !inDomain(org, id.domain) && len(org.Domains) > 0 && linkedThrough(o, connection, user) {
+	if org := o.Record(); !isOrganizationDomain(org, id.domain) && len(org.Domains) > 0 && hasLinkOnConnection(o, connection, user) {
 		id.domain = org.Domains[0] // The account has signed in, so it belongs to one of the domains.
 	}
 	return id
 }
 
 // canSignIn reports whether a user gets a session without an identity provider, or by one of the attempts.
-func canSignIn(view *state.View, organization directory.OrganizationID, id directory.ResourceID, attempts []attempt, now directory.Time) bool {
+func canSignIn(view *state.View, organization directory.OrganizationID, id directory.ResourceID, attempts []simulatedSignIn, now directory.Time) bool {
 	o, ok := view.Organization(organization)
 	if !ok {
 		return false
 	}
 	user, ok := o.User(id)
-	if !ok || o.Lapsed(user, now) || o.ShutsOut(user, now) {
+	if !ok || o.InvitationExpired(user, now) || o.IsLockedOut(user, now) {
 		return false
 	}
-	return local.Accepts(o, user) || slices.ContainsFunc(attempts, func(a attempt) bool {
+	return local.CanSignIn(o, user) || slices.ContainsFunc(attempts, func(a simulatedSignIn) bool {
 		connection, ok := findConnection(view, a.start)
-		if !ok || connection.ID != a.connection.ID || !planned(view, connection) {
+		if !ok || connection.ID != a.connection.ID || !planAllowsSignIn(view, connection) {
 			return false
 		}
-		found, refusal := whois(o, connection, &a.identity)
+		found, refusal := matchUser(o, connection, &a.identity)
 		return refusal == nil && found.ID == id
 	})
 }

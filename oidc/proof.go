@@ -14,19 +14,19 @@ import (
 	"domicile/oidc/provider"
 )
 
-// proof authenticates us at a token endpoint: a client secret, or an assertion.
-type proof struct {
+// clientCredential authenticates us at a token endpoint: a client secret, or an assertion.
+type clientCredential struct {
 	secret    seal.Secret
 	assertion string
 	previous  bool // it belongs to the secret or certificate before the present one
 }
 
-// proofs returns our client credentials, the likeliest first: one, or two during the rotation of a secret or certificate.
-func (s *Service) proofs(ctx context.Context, connection *directory.Connection, meta *provider.Metadata) ([]proof, *Refusal) {
+// clientCredentials returns our client credentials, the likeliest first: one, or two during the rotation of a secret or certificate.
+func (s *Service) clientCredentials(ctx context.Context, connection *directory.Connection, meta *provider.Metadata) ([]clientCredential, *Refusal) {
 	if connection.AuthMethod == directory.AuthPrivateKey {
-		return s.assertions(ctx, connection, meta)
+		return s.assertionCredentials(ctx, connection, meta)
 	}
-	var proofs []proof
+	var credentials []clientCredential
 	for i, sealed := range []seal.Sealed{connection.ClientSecret, connection.PreviousSecret} {
 		if i > 0 && len(sealed) == 0 {
 			break
@@ -35,37 +35,37 @@ func (s *Service) proofs(ctx context.Context, connection *directory.Connection, 
 		if err != nil {
 			return nil, refuse(ReasonInternal, err)
 		}
-		proofs = append(proofs, proof{secret: secret, previous: i > 0})
+		credentials = append(credentials, clientCredential{secret: secret, previous: i > 0})
 	}
-	return proofs, nil
+	return credentials, nil
 }
 
-// secretPatience is the timeout for testing a client secret.
-const secretPatience = 5 * time.Second
+// credentialCheckTimeout is the timeout for testing a client secret.
+const credentialCheckTimeout = 5 * time.Second
 
-// Refuses reports whether a connection's provider rejects our newest credential, and whether it rejects all of them. It exchanges a made-up
+// RejectsSecrets reports whether a connection's provider rejects our newest credential, and whether it rejects all of them. It exchanges a made-up
 // code: a provider reports failed client authentication first (RFC 6749 §5.2). A provider that does not respond counts as rejecting nothing.
-func (s *Service) Refuses(ctx context.Context, connection *directory.Connection) (newest, all bool) {
-	ctx, cancel := context.WithTimeout(ctx, secretPatience)
+func (s *Service) RejectsSecrets(ctx context.Context, connection *directory.Connection) (newest, all bool) {
+	ctx, cancel := context.WithTimeout(ctx, credentialCheckTimeout)
 	defer cancel()
 	meta, refusal := s.metadata(ctx, connection.Issuer)
 	if refusal != nil {
 		return false, false
 	}
-	proofs, refusal := s.proofs(ctx, connection, meta)
+	credentials, refusal := s.clientCredentials(ctx, connection, meta)
 	if refusal != nil {
 		return false, false
 	}
 	all = true
-	for i, proof := range proofs {
+	for i, credential := range credentials {
 		_, err := s.providers.Exchange(ctx, meta, &provider.Exchange{
 			Code: seal.RandomText(32), Verifier: seal.RandomText(43), RedirectURI: s.deps.Region.RedirectURI(connection),
-			ClientID: connection.ClientID, Secret: proof.secret, Basic: connection.AuthMethod == directory.AuthBasic, Assertion: proof.assertion,
+			ClientID: connection.ClientID, Secret: credential.secret, Basic: connection.AuthMethod == directory.AuthBasic, Assertion: credential.assertion,
 		})
-		refusal := refusalOfExchange(connection, err)
-		refused := refusal != nil && (refusal.Reason == ReasonClientSecret || refusal.Reason == ReasonClientSecretExpired)
-		newest = newest || refused && i == 0
-		all = all && refused
+		refusal := classifyExchangeError(connection, err)
+		rejected := refusal != nil && (refusal.Reason == ReasonClientSecret || refusal.Reason == ReasonClientSecretExpired)
+		newest = newest || rejected && i == 0
+		all = all && rejected
 	}
 	if ctx.Err() != nil {
 		return false, false
@@ -74,51 +74,51 @@ func (s *Service) Refuses(ctx context.Context, connection *directory.Connection)
 }
 
 // SecretPlace is where a connection's client secret is sealed.
-func SecretPlace(identity state.Identity, organization directory.OrganizationID, connection directory.ConnectionID) seal.Place {
-	return connection.SecretRow().In(identity.Region, identity.Cluster, organization)
+func SecretPlace(identity state.Identity, organization directory.OrganizationID, connection directory.ConnectionID) seal.Scope {
+	return connection.SecretRow().SealContext(identity.Region, identity.Cluster, organization)
 }
 
-// maxProofOrders limits the connections whose order of proofs is remembered.
-const maxProofOrders = 1000
+// maxCredentialOrders limits the connections whose order of proofs is remembered.
+const maxCredentialOrders = 1000
 
-// proofOrder remembers which proof a connection's provider last accepted, if it rejected the first. So a provider that invalidates the
+// credentialOrder remembers which proof a connection's provider last accepted, if it rejected the first. So a provider that invalidates the
 // code at the first attempt costs one sign-in, not all of them.
-type proofOrder struct {
-	mu    sync.Mutex
-	taken map[directory.ConnectionID]takenProof // guarded by mu
+type credentialOrder struct {
+	mu       sync.Mutex
+	accepted map[directory.ConnectionID]acceptedCredential // guarded by mu
 }
 
-type takenProof struct {
-	means    directory.Hash // of the connection
-	previous bool
+type acceptedCredential struct {
+	fingerprint directory.Hash // of the connection
+	previous    bool
 }
 
-// meansOf identifies a connection's credentials, which may be the same across its versions.
-func meansOf(c *directory.Connection) directory.Hash {
+// credentialFingerprint identifies a connection's credentials, which may be the same across its versions.
+func credentialFingerprint(c *directory.Connection) directory.Hash {
 	return sha256.Sum256(fmt.Appendf(nil, "%q %q %q %x %x %d", c.Issuer, c.ClientID, c.AuthMethod, []byte(c.ClientSecret),
 		[]byte(c.PreviousSecret), c.SecretExpires))
 }
 
-func newProofOrder() *proofOrder {
-	return &proofOrder{taken: make(map[directory.ConnectionID]takenProof)}
+func newCredentialOrder() *credentialOrder {
+	return &credentialOrder{accepted: make(map[directory.ConnectionID]acceptedCredential)}
 }
 
-// of puts a connection's proofs, the likeliest first, into the order in which to try them.
-func (o *proofOrder) of(connection *directory.Connection, proofs []proof) []proof {
+// reorder puts a connection's proofs, the likeliest first, into the order in which to try them.
+func (o *credentialOrder) reorder(connection *directory.Connection, credentials []clientCredential) []clientCredential {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if last, known := o.taken[connection.ID]; known && last.means == meansOf(connection) && last.previous != proofs[0].previous {
-		slices.Reverse(proofs)
+	if last, known := o.accepted[connection.ID]; known && last.fingerprint == credentialFingerprint(connection) && last.previous != credentials[0].previous {
+		slices.Reverse(credentials)
 	}
-	return proofs
+	return credentials
 }
 
-// took records the proof that was accepted after another one was rejected.
-func (o *proofOrder) took(connection *directory.Connection, proof proof) {
+// markAccepted records the proof that was accepted after another one was rejected.
+func (o *credentialOrder) markAccepted(connection *directory.Connection, credential clientCredential) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(o.taken) >= maxProofOrders {
-		clear(o.taken)
+	if len(o.accepted) >= maxCredentialOrders {
+		clear(o.accepted)
 	}
-	o.taken[connection.ID] = takenProof{meansOf(connection), proof.previous}
+	o.accepted[connection.ID] = acceptedCredential{credentialFingerprint(connection), credential.previous}
 }

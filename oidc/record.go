@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	recordPause = 5 * time.Second // between two writings
-	maxRecorded = 20              // refusals of one log that get their own row, between two writes
-	maxRecords  = 5000            // rows that wait to be written on this node
+	refusalFlushInterval = 5 * time.Second // between two writings
+	maxUnmergedRefusals  = 20              // refusals of one log that get their own row, between two writes
+	maxBufferedRefusals  = 5000            // rows that wait to be written on this node
 )
 
-// refusals collects refused sign-ins for the organizations' sign-in logs, so that an anonymous request neither causes a write
+// refusalBuffer collects refused sign-ins for the organizations' sign-in logs, so that an anonymous request neither causes a write
 // nor waits for one. Over the limits, similar refusals are counted in one row, so that every reason still appears. What it
 // holds is lost when the process ends; the log lines are not.
-type refusals struct {
+type refusalBuffer struct {
 	mu   sync.Mutex
 	logs map[logKey]*refusalLog // guarded by mu
 	rows int                    // of all logs, and of what is unsent; guarded by mu
@@ -42,18 +42,18 @@ type logKey struct {
 // refusalLog holds the pending rows of one log.
 type refusalLog struct {
 	rows  []directory.SignIn
-	first map[likeness]int // where the first row of each likeness is
+	first map[mergeKey]int // where the first row of each likeness is
 }
 
-// likeness is what refusals must have in common to be counted in one row.
-type likeness struct {
-	way    directory.SignInWay
+// mergeKey is what refusals must have in common to be counted in one row.
+type mergeKey struct {
+	method directory.SignInMethod
 	reason string
 	user   directory.ResourceID
 	email  string
 }
 
-func newRefusals() *refusals { return &refusals{logs: make(map[logKey]*refusalLog)} }
+func newRefusalBuffer() *refusalBuffer { return &refusalBuffer{logs: make(map[logKey]*refusalLog)} }
 
 // The outcomes of a refusal, as the metric names them.
 const (
@@ -62,27 +62,27 @@ const (
 	recordDropped = "dropped"
 )
 
-// note buffers a refusal, and returns its outcome: "" while it waits.
-func (r *refusals) note(key logKey, row directory.SignIn) (outcome string) {
+// add buffers a refusal, and returns its outcome: "" while it waits.
+func (r *refusalBuffer) add(key logKey, row directory.SignIn) (outcome string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	log, known := r.logs[key]
 	if !known {
-		log = &refusalLog{first: make(map[likeness]int)}
+		log = &refusalLog{first: make(map[mergeKey]int)}
 	}
-	like := likeness{row.Way, row.Reason, row.User, row.Email}
-	if row.Way == directory.WayProvider {
-		like.email = "" // anybody may name any
+	mk := mergeKey{row.Method, row.Reason, row.User, row.Email}
+	if row.Method == directory.SignInProvider {
+		mk.email = "" // anybody may name any
 	}
-	first, seen := log.first[like]
+	first, seen := log.first[mk]
 	switch {
-	case seen && len(log.rows) >= maxRecorded:
+	case seen && len(log.rows) >= maxUnmergedRefusals:
 		log.rows[first].More++
 		return recordFolded
-	case r.rows >= maxRecords || len(log.rows) >= directory.MaxRefusalBatch:
+	case r.rows >= maxBufferedRefusals || len(log.rows) >= directory.MaxRefusalBatch:
 		return recordDropped
 	case !seen:
-		log.first[like] = len(log.rows)
+		log.first[mk] = len(log.rows)
 	}
 	log.rows = append(log.rows, row)
 	r.logs[key] = log
@@ -90,8 +90,8 @@ func (r *refusals) note(key logKey, row directory.SignIn) (outcome string) {
 	return ""
 }
 
-// take returns what was gathered. Its rows count until they are settled.
-func (r *refusals) take() map[logKey]*refusalLog {
+// drain returns what was gathered. Its rows count until they are settled.
+func (r *refusalBuffer) drain() map[logKey]*refusalLog {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	logs := r.logs
@@ -99,8 +99,8 @@ func (r *refusals) take() map[logKey]*refusalLog {
 	return logs
 }
 
-// settled frees the space of rows that were written or dropped.
-func (r *refusals) settled(rows int) {
+// release frees the space of rows that were written or dropped.
+func (r *refusalBuffer) release(rows int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.rows -= rows
@@ -109,22 +109,22 @@ func (r *refusals) settled(rows int) {
 // Record adds a refused sign-in to an organization's log within a few seconds. The row has the fields of directory.SignIn for a
 // refusal; its time is set to now.
 func (s *Service) Record(organization directory.OrganizationID, row directory.SignIn) {
-	s.record(logKey{organization: organization}, row)
+	s.bufferRefusal(logKey{organization: organization}, row)
 }
 
-func (s *Service) record(key logKey, row directory.SignIn) {
+func (s *Service) bufferRefusal(key logKey, row directory.SignIn) {
 	row.At = s.now()
-	if outcome := s.refusals.note(key, row); outcome != "" {
+	if outcome := s.refusals.add(key, row); outcome != "" {
 		s.deps.Metrics.recorded.WithLabelValues(outcome).Inc()
 	}
 }
 
 // recordRefusal adds a refusal to the sign-in log of its organization. If no transaction says which connection was used, the
 // connection named in the request counts, provided that it exists; otherwise the refusal appears in logs and metrics only.
-func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, named directory.ConnectionID, row directory.SignIn) {
-	row.Reason, row.Reference, row.User = string(refusal.Reason), refusal.Reference, refusal.taken
-	row.Connection, row.Measures = cmp.Or(refusal.through, named), refusal.measures()
-	if row.Email = cmp.Or(directory.Fold(refusal.address), row.Email); !strings.Contains(row.Email, "@") {
+func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested directory.ConnectionID, row directory.SignIn) {
+	row.Reason, row.Reference, row.User = string(refusal.Reason), refusal.Reference, refusal.logUser
+	row.Connection, row.Measures = cmp.Or(refusal.logConnection, requested), refusal.diagnostics()
+	if row.Email = cmp.Or(directory.Fold(refusal.logEmail), row.Email); !strings.Contains(row.Email, "@") {
 		row.Email = "" // not an address: it may be a password that was typed into the wrong field
 	}
 	key := logKey{connection: row.Connection}
@@ -134,46 +134,46 @@ func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, named dir
 			key = logKey{organization: connection.Organization}
 		}
 	}
-	if refusal.through == "" && key.organization == "" {
+	if refusal.logConnection == "" && key.organization == "" {
 		return
 	}
-	s.record(key, row)
+	s.bufferRefusal(key, row)
 }
 
-// writeRecords writes the buffered rows every five seconds, in one command for each organization. It waits while this node is cut off.
+// flushRefusals writes the buffered rows every five seconds, in one command for each organization. It waits while this node is cut off.
 // A command that fails is retried with the same request id before any newer one, because it may have been applied.
-func (s *Service) writeRecords(ctx context.Context) {
+func (s *Service) flushRefusals(ctx context.Context) {
 	s.refusals.writing.Lock()
 	defer s.refusals.writing.Unlock()
 	view, err := s.deps.Viewer.View(ctx, state.Local())
-	if err != nil || !s.sendRecords(ctx) {
+	if err != nil || !s.sendRefusalCommands(ctx) {
 		return
 	}
 	batches := make(map[directory.OrganizationID][]directory.SignIn)
-	for key, log := range s.refusals.take() {
+	for key, log := range s.refusals.drain() {
 		if connection, ok := view.Connection(key.connection); ok {
 			key.organization = connection.Organization
 		}
 		batches[key.organization] = append(batches[key.organization], log.rows...)
 	}
 	for organization, rows := range batches {
-		s.prepareRecords(view, organization, rows)
+		s.queueRefusalCommands(view, organization, rows)
 	}
-	s.sendRecords(ctx)
+	s.sendRefusalCommands(ctx)
 }
 
-// prepareRecords builds the commands for the refusals of one organization. There are none for a deleted connection, or if the ledger's
+// queueRefusalCommands builds the commands for the refusals of one organization. There are none for a deleted connection, or if the ledger's
 // level does not support them yet.
-func (s *Service) prepareRecords(view *state.View, organization directory.OrganizationID, rows []directory.SignIn) {
+func (s *Service) queueRefusalCommands(view *state.View, organization directory.OrganizationID, rows []directory.SignIn) {
 	if _, known := view.Organization(organization); !known || view.Level() < command.SecondLevel {
-		s.settleRecords(rows, recordDropped)
+		s.releaseRefusals(rows, recordDropped)
 		return
 	}
 	for i := range rows {
 		if view.Level() < command.ThirdLevel {
 			rows[i].Measures = ""
 		}
-		if rows[i].Way == directory.WayProvider && view.Level() < command.SixthLevel {
+		if rows[i].Method == directory.SignInProvider && view.Level() < command.SixthLevel {
 			rows[i].Email = ""
 		}
 	}
@@ -185,8 +185,8 @@ func (s *Service) prepareRecords(view *state.View, organization directory.Organi
 	}
 }
 
-// sendRecords writes the commands in order and reports whether all are gone.
-func (s *Service) sendRecords(ctx context.Context) bool {
+// sendRefusalCommands writes the commands in order and reports whether all are gone.
+func (s *Service) sendRefusalCommands(ctx context.Context) bool {
 	for len(s.refusals.unsent) > 0 {
 		c := s.refusals.unsent[0]
 		outcome := recordWritten
@@ -200,12 +200,12 @@ func (s *Service) sendRecords(ctx context.Context) bool {
 			outcome = recordDropped
 		}
 		s.refusals.unsent = s.refusals.unsent[1:]
-		s.settleRecords(c.Payload.(*command.RecordRefusals).Rows, outcome)
+		s.releaseRefusals(c.Payload.(*command.RecordRefusals).Rows, outcome)
 	}
 	return true
 }
 
-func (s *Service) settleRecords(rows []directory.SignIn, outcome string) {
-	s.refusals.settled(len(rows))
+func (s *Service) releaseRefusals(rows []directory.SignIn, outcome string) {
+	s.refusals.release(len(rows))
 	s.deps.Metrics.recorded.WithLabelValues(outcome).Add(float64(len(rows)))
 }

@@ -91,8 +91,8 @@ const (
 	ClassUnavailable
 )
 
-// classes has a row per reason.
-var classes = map[Reason]Class{
+// reasonClasses has a row per reason.
+var reasonClasses = map[Reason]Class{
 	ReasonRequest:             ClassInvalid,
 	ReasonNoConnection:        ClassUnknown,
 	ReasonPlan:                ClassNotProvisioned,
@@ -149,7 +149,7 @@ var classes = map[Reason]Class{
 }
 
 // Class returns the group of a reason.
-func (r Reason) Class() Class { return classes[r] }
+func (r Reason) Class() Class { return reasonClasses[r] }
 
 // kind returns the error kind that other services understand.
 func (c Class) kind() directory.Kind {
@@ -176,20 +176,20 @@ type Refusal struct {
 	Provider  string // where the provider answered with an error: the OAuth error code, from a fixed list
 	Err       error  // the cause, for errors.Is; never shown, never logged
 
-	// Spent: the code was sent to the provider, so this sign-in cannot be completed any more.
-	Spent bool
+	// CodeUsed: the code was sent to the provider, so this sign-in cannot be completed any more.
+	CodeUsed bool
 	// Connection is what this browser was signing in through, for another try; empty where that is not known.
 	Connection directory.ConnectionID
 	// ReturnTo is the destination of that sign-in, also for another try.
 	ReturnTo string
-	// Chosen: the provider was told to ask for the account.
-	Chosen bool
-	// Again is a retry that is likely to succeed, and starts without asking the person; nil: there is none.
-	Again *StartRequest
+	// SelectAccount: the provider was told to ask for the account.
+	SelectAccount bool
+	// Retry is a retry that is likely to succeed, and starts without asking the person; nil: there is none.
+	Retry *StartRequest
 
-	through directory.ConnectionID // the sign-in's connection, if it is certain; for the sign-in log
-	taken   directory.ResourceID   // the user that the identity matched; likewise
-	address string                 // the address that the provider sent; likewise
+	logConnection directory.ConnectionID // the sign-in's connection, if it is certain; for the sign-in log
+	logUser       directory.ResourceID   // the user that the identity matched; likewise
+	logEmail      string                 // the address that the provider sent; likewise
 }
 
 // Error returns the reason and the reference.
@@ -211,35 +211,35 @@ func refuse(reason Reason, cause error) *Refusal {
 	return &Refusal{Reason: reason, Reference: newReference(), Err: cause}
 }
 
-// by adds the sign-in's connection.
-func (r *Refusal) by(connection directory.ConnectionID) *Refusal {
-	r.through = connection
+// withConnection adds the sign-in's connection.
+func (r *Refusal) withConnection(connection directory.ConnectionID) *Refusal {
+	r.logConnection = connection
 	return r
 }
 
-// of adds the user that an identity matched.
-func (r *Refusal) of(user directory.ResourceID) *Refusal {
-	r.taken = user
+// withUser adds the user that an identity matched.
+func (r *Refusal) withUser(user directory.ResourceID) *Refusal {
+	r.logUser = user
 	return r
 }
 
 // newReference is short enough to read out on the phone.
 func newReference() string { return strings.ToUpper(seal.NewID()[:8]) }
 
-// measured is an error that says in numbers what was wrong.
-type measured interface {
+// measuredError is an error that says in numbers what was wrong.
+type measuredError interface {
 	error
-	Measures() []slog.Attr
+	LogAttrs() []slog.Attr
 }
 
-// measures returns what was measured, as name=value with spaces between them.
-func (r *Refusal) measures() string {
-	m, ok := errors.AsType[measured](r.Err)
+// diagnostics returns what was measured, as name=value with spaces between them.
+func (r *Refusal) diagnostics() string {
+	m, ok := errors.AsType[measuredError](r.Err)
 	if !ok {
 		return ""
 	}
 	var list []string
-	for _, attr := range m.Measures() {
+	for _, attr := range m.LogAttrs() {
 		list = append(list, attr.String())
 	}
 	return strings.Join(list, " ")
@@ -248,8 +248,8 @@ func (r *Refusal) measures() string {
 // logRefusal writes codes, ids and numbers only: a provider's words and a callback's query never reach a log.
 func (s *Service) logRefusal(ctx context.Context, message string, refusal *Refusal, connection directory.ConnectionID) {
 	attrs := []slog.Attr{slog.String("reason", string(refusal.Reason)), slog.String("reference", refusal.Reference)}
-	if m, ok := errors.AsType[measured](refusal.Err); ok {
-		attrs = append(attrs, m.Measures()...)
+	if m, ok := errors.AsType[measuredError](refusal.Err); ok {
+		attrs = append(attrs, m.LogAttrs()...)
 	}
 	if refusal.Provider != "" {
 		attrs = append(attrs, slog.String("provider_error", refusal.Provider))

@@ -7,18 +7,18 @@ import (
 
 const maxReturnTo = 4 << 10 // an application's sealed request fits
 
-// ReturnTo returns target if a browser that follows it stays on this origin, and "/" otherwise. target must be a path of at
+// SanitizeReturnTo returns target if a browser that follows it stays on this origin, and "/" otherwise. target must be a path of at
 // most 4 KiB of printable ASCII. It must start with exactly one slash and contain no second slash in a row, backslash, dot
 // segment or fragment, nor an encoded one or an encoded control character, in case the path is decoded once more (an overlong
 // slash begins with C0). A query may follow. It is checked when a sign-in starts and again when it ends.
-func ReturnTo(target string) string {
-	if !safePath(target) {
+func SanitizeReturnTo(target string) string {
+	if !isSafePath(target) {
 		return "/"
 	}
 	return target
 }
 
-func safePath(target string) bool {
+func isSafePath(target string) bool {
 	if target == "" || len(target) > maxReturnTo || target[0] != '/' {
 		return false
 	}

@@ -9,7 +9,7 @@ import (
 
 const corpusOrigin = "https://us.example"
 
-func corpusPage(t testing.TB) *url.URL {
+func corpusBaseURL(t testing.TB) *url.URL {
 	t.Helper()
 	base, err := url.Parse(corpusOrigin + "/signin-oidc/x?code=y")
 	if err != nil {
@@ -18,11 +18,11 @@ func corpusPage(t testing.TB) *url.URL {
 	return base
 }
 
-// TestAttack45_browser: no address of the corpus that leads a browser away is let through.
-func TestAttack45_browser(t *testing.T) {
-	base := corpusPage(t)
+// TestAttack45_redirectCorpusStaysOnOrigin: no address of the corpus that leads a browser away is let through.
+func TestAttack45_redirectCorpusStaysOnOrigin(t *testing.T) {
+	base := corpusBaseURL(t)
 	for _, target := range redirect.Targets(corpusOrigin) {
-		got := ReturnTo(target)
+		got := SanitizeReturnTo(target)
 		if got != "/" && got != target || redirect.Origin(base, got) != corpusOrigin {
 			t.Errorf("%.200q became %.200q", target, got)
 		}
@@ -35,9 +35,9 @@ func FuzzReturnTo_browser(f *testing.F) {
 	for i := 0; i < len(targets); i += 20 { // a sample: each seed costs time before the search begins
 		f.Add(targets[i])
 	}
-	base := corpusPage(f)
+	base := corpusBaseURL(f)
 	f.Fuzz(func(t *testing.T, target string) {
-		if origin := redirect.Origin(base, ReturnTo(target)); origin != corpusOrigin {
+		if origin := redirect.Origin(base, SanitizeReturnTo(target)); origin != corpusOrigin {
 			t.Errorf("%q leads to %s", target, origin)
 		}
 	})

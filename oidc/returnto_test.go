@@ -10,7 +10,7 @@ func TestAttack45_returnTo(t *testing.T) {
 	for _, target := range []string{
 		"/", "/projects", "/projects/7/edit", "/a?b=c", "/a?b=c&d=%20e", "/a-b_c~d.e", "/search?q=a/b", "/%E2%82%AC", "/a?next=/b",
 	} {
-		if got := ReturnTo(target); got != target {
+		if got := SanitizeReturnTo(target); got != target {
 			t.Errorf("%q became %q", target, got)
 		}
 	}
@@ -22,7 +22,7 @@ func TestAttack45_returnTo(t *testing.T) {
 		"/:evil", "/;evil", "/a?u=//evil.example", "/a?u=https://evil.example", "/a?u=%5c%5cevil", "/a?u=%2F%2Fevil.example",
 		"/%00", "/A%0", "/%09/evil", "/%0d%0a/evil", "/%1f", "/%7f", "/%252f%252fevil.example", "/%c0%af%c0%afevil", "/%C1%9cevil", "/" + strings.Repeat("a", maxReturnTo), "\x00", "/\u2028", "/\x7f", "?a=b", "#a", " /a", "/\u3002evil",
 	} {
-		if got := ReturnTo(target); got != "/" {
+		if got := SanitizeReturnTo(target); got != "/" {
 			t.Errorf("%q became %q", target, got)
 		}
 	}
@@ -37,12 +37,12 @@ func FuzzReturnTo(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, target string) {
-		got := ReturnTo(target)
+		got := SanitizeReturnTo(target)
 		u, err := base.Parse(got)
 		if err != nil || u.Scheme != base.Scheme || u.Host != base.Host || u.User != nil {
 			t.Errorf("%q leads to %v (%v)", target, u, err)
 		}
-		if ReturnTo(got) != got {
+		if SanitizeReturnTo(got) != got {
 			t.Errorf("%q is not stable", got)
 		}
 	})

@@ -20,8 +20,8 @@ import (
 // where the application is provisioned by SCIM (we know the connection's only). Nothing of it was seen from a live tenant.
 // Of what others send we know the draft alone, which leaves authentication open; sub is compared where it is there.
 const (
-	revocationType = "global-token-revocation+jwt"
-	revocationLife = 10 * time.Minute // of the caller's JWT, in both directions
+	revocationType          = "global-token-revocation+jwt"
+	revocationTokenLifetime = 10 * time.Minute // of the caller's JWT, in both directions
 )
 
 // subjectID names a person (RFC 9493 §3.2).
@@ -42,36 +42,36 @@ const (
 // token with another purpose; ReasonSubjectUnknown; ReasonSubjectProtected; one of ClassUnavailable, ReasonProviderDown or ReasonProviderUnreadable
 // if the request can be retried; and any other for an invalid token.
 func (s *Service) RevokeUser(ctx context.Context, id directory.ConnectionID, token string, body []byte) error {
-	return s.told(ctx, meansRevocation, id, s.revokeUser(ctx, id, token, body))
+	return s.reportLogout(ctx, logoutRevocation, id, s.revokeUser(ctx, id, token, body))
 }
 
 func (s *Service) revokeUser(ctx context.Context, id directory.ConnectionID, token string, body []byte) *Refusal {
-	o, connection, refusal := s.serving(ctx, id)
+	o, connection, refusal := s.enabledConnection(ctx, id)
 	if refusal != nil {
 		return refusal
 	}
-	claims, _, refusal := s.verifyStatement(ctx, connection, token, revocationType)
+	claims, _, refusal := s.verifyProviderJWT(ctx, connection, token, revocationType)
 	if refusal != nil {
 		return refusal
 	}
-	tokenID, expires, reason := judgeRevocation(claims, s.deps.Now(), connection, s.deps.Region.RevocationURI(connection.ID))
+	tokenID, expires, reason := validateRevocationClaims(claims, s.deps.Now(), connection, s.deps.Region.RevocationURI(connection.ID))
 	if reason != "" {
 		return refuse(reason, nil)
 	}
-	subject, ok := readSubject(body)
+	subject, ok := parseSubject(body)
 	if !ok {
 		return refuse(ReasonRequest, nil)
 	}
-	user, reason := subject.find(o, connection)
+	user, reason := subject.findUser(o, connection)
 	if reason != "" {
 		return refuse(reason, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
 		User: user.ID, Cause: "provider revocation",
-		Once:       onceFor(revocationType, connection.ID, tokenID),
-		OnceExpiry: rememberUntil(expires),
+		Once:       replayKey(revocationType, connection.ID, tokenID),
+		OnceExpiry: replayKeyExpiry(expires),
 	})
-	return s.sentAgain(ctx, id, refusal, func(o *state.Organization) bool {
+	return s.allowRetry(ctx, id, refusal, func(o *state.Organization) bool {
 		for range o.SessionsOf(user.Number) {
 			return false
 		}
@@ -79,35 +79,35 @@ func (s *Service) revokeUser(ctx context.Context, id directory.ConnectionID, tok
 	})
 }
 
-// judgeRevocation returns the token's id and end, and the reason why its claims are not acceptable, empty if they are.
-func judgeRevocation(claims claimSet, now time.Time, connection *directory.Connection, audience string) (id string, expires time.Time, reason Reason) {
-	for _, foreign := range []string{"nonce", "at_hash", "c_hash", "events"} {
-		if claims.has(foreign) {
+// validateRevocationClaims returns the token's id and end, and the reason why its claims are not acceptable, empty if they are.
+func validateRevocationClaims(claims claimSet, now time.Time, connection *directory.Connection, audience string) (id string, expires time.Time, reason Reason) {
+	for _, forbidden := range []string{"nonce", "at_hash", "c_hash", "events"} {
+		if claims.has(forbidden) {
 			return "", expires, ReasonTokenType // an ID token or a logout token
 		}
 	}
-	if _, ok := issuedWithin(claims, now, revocationLife+clockDrift); !ok || !unexpired(claims, now) {
+	if _, ok := issuedWithin(claims, now, revocationTokenLifetime+clockDrift); !ok || !isUnexpired(claims, now) {
 		return "", expires, ReasonTokenTime
 	}
-	seconds, _ := claims.seconds("exp")
-	if expires = time.Unix(seconds, 0); expires.After(now.Add(revocationLife + clockDrift)) {
+	seconds, _ := claims.numericDate("exp")
+	if expires = time.Unix(seconds, 0); expires.After(now.Add(revocationTokenLifetime + clockDrift)) {
 		return "", expires, ReasonTokenTime
 	}
-	id, ok := named(claims, "jti", maxTokenID)
+	id, ok := identifierClaim(claims, "jti", maxTokenID)
 	if !ok {
 		return "", expires, ReasonTokenClaims
 	}
 	if !issuedBy(claims, connection.Issuer) {
 		return "", expires, ReasonTokenIssuer
 	}
-	if client, _ := claims.text("sub"); !addressed(claims, audience) || claims.has("sub") && client != connection.ClientID {
+	if client, _ := claims.stringClaim("sub"); !hasOnlyAudience(claims, audience) || claims.has("sub") && client != connection.ClientID {
 		return "", expires, ReasonTokenAudience
 	}
 	return id, expires, ""
 }
 
-// readSubject reads the request: one subject identifier with the members of its format and no others.
-func readSubject(body []byte) (subjectID, bool) {
+// parseSubject reads the request: one subject identifier with the members of its format and no others.
+func parseSubject(body []byte) (subjectID, bool) {
 	request, err := parseClaims(body)
 	if err != nil || request.has("sub_id") == request.has("subject") {
 		return subjectID{}, false
@@ -120,29 +120,29 @@ func readSubject(body []byte) (subjectID, bool) {
 	if err != nil {
 		return subjectID{}, false
 	}
-	format, _ := members.text("format")
+	format, _ := members.stringClaim("format")
 	subject := subjectID{format: format}
-	wanted := 2
+	wantMembers := 2
 	var ok bool
 	switch format {
 	case formatIssuerSubject:
-		wanted = 3
-		subject.issuer, ok = named(members, "iss", directory.MaxIssuer)
+		wantMembers = 3
+		subject.issuer, ok = identifierClaim(members, "iss", directory.MaxIssuer)
 		if ok {
-			subject.value, ok = named(members, "sub", maxSubject)
+			subject.value, ok = identifierClaim(members, "sub", maxSubject)
 		}
 	case formatEmail:
-		subject.value, ok = named(members, "email", maxHint)
+		subject.value, ok = identifierClaim(members, "email", maxHint)
 	case formatOpaque:
-		subject.value, ok = named(members, "id", maxSubject)
+		subject.value, ok = identifierClaim(members, "id", maxSubject)
 	}
-	return subject, ok && len(members) == wanted
+	return subject, ok && len(members) == wantMembers
 }
 
-// find looks for the person in the connection's organization, only among the users that its provider is responsible for.
-func (s *subjectID) find(o *state.Organization, connection *directory.Connection) (*directory.User, Reason) {
+// findUser looks for the person in the connection's organization, only among the users that its provider is responsible for.
+func (s *subjectID) findUser(o *state.Organization, connection *directory.Connection) (*directory.User, Reason) {
 	if s.format == formatEmail {
-		return usersAt(o, connection, directory.Fold(strings.TrimSpace(s.value)))
+		return findSubjectByEmail(o, connection, directory.Fold(strings.TrimSpace(s.value)))
 	}
 	if s.format == formatIssuerSubject && s.issuer != connection.Issuer {
 		return nil, ReasonSubjectUnknown
@@ -153,24 +153,24 @@ func (s *subjectID) find(o *state.Organization, connection *directory.Connection
 		}
 	}
 	if s.format == formatOpaque {
-		if user, ok := byExternalID(o, s.value); ok {
+		if user, ok := findByExternalID(o, s.value); ok {
 			return user, ""
 		}
 	}
 	return nil, ReasonSubjectUnknown
 }
 
-// usersAt finds the one user with an address as userName or primary e-mail. Several matches are ambiguous.
-func usersAt(o *state.Organization, connection *directory.Connection, address string) (*directory.User, Reason) {
-	answersFor := func(user *directory.User) bool {
-		return user.Source == directory.SourceSCIM && !elsewhere(o, connection, address) || linkedThrough(o, connection, user)
+// findSubjectByEmail finds the one user with an address as userName or primary e-mail. Several matches are ambiguous.
+func findSubjectByEmail(o *state.Organization, connection *directory.Connection, address string) (*directory.User, Reason) {
+	isManaged := func(user *directory.User) bool {
+		return user.Source == directory.SourceSCIM && !belongsToOtherConnection(o, connection, address) || hasLinkOnConnection(o, connection, user)
 	}
-	if user, ok := o.UserByName(address); ok && answersFor(user) {
+	if user, ok := o.UserByName(address); ok && isManaged(user) {
 		return user, ""
 	}
 	var found *directory.User
 	for user := range o.UsersByEmail(address) {
-		if directory.Fold(user.Email()) != address || !answersFor(user) {
+		if directory.Fold(user.Email()) != address || !isManaged(user) {
 			continue
 		}
 		if found != nil {

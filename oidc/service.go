@@ -39,11 +39,11 @@ type Service struct {
 	box       *seal.Box
 	hints     *seal.Box
 	providers *provider.Client
-	order     *proofOrder
-	spent     *spent
-	touches   *touches
-	refusals  *refusals
-	trial     *trial // nil: sign-ins count
+	order     *credentialOrder
+	usedCodes *usedCodeSet
+	touches   *touchBuffer
+	refusals  *refusalBuffer
+	test      *testSignIn // nil: sign-ins count
 }
 
 // New makes a Service.
@@ -66,10 +66,10 @@ func New(deps Deps) *Service {
 			Proposer: deps.Proposer, Viewer: deps.Viewer, HTTP: deps.HTTP, Now: deps.Now, Logger: deps.Logger,
 			Metrics: deps.Metrics.providers, Dev: deps.Dev,
 		}),
-		order:    newProofOrder(),
-		spent:    newSpent(),
-		touches:  newTouches(),
-		refusals: newRefusals(),
+		order:     newCredentialOrder(),
+		usedCodes: newUsedCodeSet(),
+		touches:   newTouchBuffer(),
+		refusals:  newRefusalBuffer(),
 	}
 }
 
@@ -77,28 +77,28 @@ func New(deps Deps) *Service {
 func (s *Service) Run(ctx context.Context) {
 	var group sync.WaitGroup
 	group.Go(func() { s.providers.Run(ctx) })
-	group.Go(func() { every(ctx, touchPause, s.writeTouches) })
-	group.Go(func() { every(ctx, recordPause, s.writeRecords) })
+	group.Go(func() { runEvery(ctx, touchFlushInterval, s.flushTouches) })
+	group.Go(func() { runEvery(ctx, refusalFlushInterval, s.flushRefusals) })
 	group.Wait()
 }
 
 // Flush writes the buffered refusals, for a stopping node. Like every write it waits a few seconds for a leader, and no longer than
 // ctx.
-func (s *Service) Flush(ctx context.Context) { s.writeRecords(ctx) }
+func (s *Service) Flush(ctx context.Context) { s.flushRefusals(ctx) }
 
 // RefreshProviders asks the providers of all enabled connections for their documents, for the whole region (provider.Client.Refresh).
 func (s *Service) RefreshProviders(ctx context.Context) error { return s.providers.Refresh(ctx) }
 
-// every calls do once in each pause, until ctx ends.
-func every(ctx context.Context, pause time.Duration, do func(context.Context)) {
-	ticker := time.NewTicker(pause)
+// runEvery calls do once in each pause, until ctx ends.
+func runEvery(ctx context.Context, interval time.Duration, fn func(context.Context)) {
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			do(ctx)
+			fn(ctx)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// Who is the person behind a session. The records are shared and immutable.
-type Who struct {
+// Principal is the person behind a session. The records are shared and immutable.
+type Principal struct {
 	// Kind says how the person signed in. A session of directory.SessionBreakGlass acts for the root user, on the settings of
 	// connections and nothing else: code that asks who is signed in for any other purpose has to refuse it.
 	Kind         directory.SessionKind
@@ -25,61 +25,61 @@ type Who struct {
 // confirmed view: the session may have been opened on another node a moment ago. The error is a *directory.Error:
 // KindUnauthenticated if the cookie is not valid (unknown, expired, ended, user not active), KindUnavailable if this node is
 // cut off and cannot know. Answer the latter with 503, never with 401.
-func (s *Service) Resolve(ctx context.Context, cookieValue string) (Who, error) {
-	who, ok, err := s.resolveAt(ctx, cookieValue, state.Local())
+func (s *Service) Resolve(ctx context.Context, cookieValue string) (Principal, error) {
+	principal, ok, err := s.resolveWithFreshness(ctx, cookieValue, state.Local())
 	if err == nil && !ok && strings.HasPrefix(cookieValue, s.SessionPrefix()) {
-		who, ok, err = s.resolveAt(ctx, cookieValue, state.Confirmed())
+		principal, ok, err = s.resolveWithFreshness(ctx, cookieValue, state.Confirmed())
 	}
 	if err != nil {
 		s.deps.Metrics.checkUnavailable.Inc()
-		return Who{}, err
+		return Principal{}, err
 	}
 	if !ok {
 		s.deps.Metrics.checkRefused.Inc()
-		return Who{}, directory.Errorf(directory.KindUnauthenticated, "", "nobody is signed in")
+		return Principal{}, directory.Errorf(directory.KindUnauthenticated, "", "nobody is signed in")
 	}
 	s.deps.Metrics.checkOK.Inc()
-	return who, nil
+	return principal, nil
 }
 
 // SessionPrefix is what every session cookie of this region begins with.
 func (s *Service) SessionPrefix() string { return "dom_" + s.deps.Identity.Region + "_session_" }
 
-func (s *Service) resolveAt(ctx context.Context, cookieValue string, f state.Freshness) (Who, bool, error) {
+func (s *Service) resolveWithFreshness(ctx context.Context, cookieValue string, f state.Freshness) (Principal, bool, error) {
 	view, err := s.deps.Viewer.View(ctx, f)
 	if err != nil {
-		return Who{}, false, err
+		return Principal{}, false, err
 	}
-	who, ok := s.lookup(view, cookieValue)
-	return who, ok, nil
+	principal, ok := s.lookupSession(view, cookieValue)
+	return principal, ok, nil
 }
 
-func (s *Service) lookup(view *state.View, cookieValue string) (Who, bool) {
+func (s *Service) lookupSession(view *state.View, cookieValue string) (Principal, bool) {
 	if cookieValue == "" || len(cookieValue) > 200 {
-		return Who{}, false
+		return Principal{}, false
 	}
 	now := s.now()
 	session, ok := view.Session(seal.HashToken(cookieValue))
 	if !ok || session.Expired(now) {
-		return Who{}, false
+		return Principal{}, false
 	}
 	o, ok := view.Organization(session.Organization)
 	if !ok {
-		return Who{}, false
+		return Principal{}, false
 	}
 	user, ok := o.UserByNumber(session.UserNumber)
 	if !ok || !user.Active {
-		return Who{}, false
+		return Principal{}, false
 	}
 	s.touch(session, now)
-	who := Who{Kind: session.Kind, User: user, Organization: o.Record(), Session: session}
+	principal := Principal{Kind: session.Kind, User: user, Organization: o.Record(), Session: session}
 	if session.Kind == directory.SessionBreakGlass {
 		for person := range o.UsersByEmail(session.Email) {
-			who.Person = person
+			principal.Person = person
 			break
 		}
 	}
-	return who, true
+	return principal, true
 }
 
 // Close ends the session of a cookie, on every node as soon as it applies. One that is not there is a no-op. The error is

@@ -12,12 +12,12 @@ import (
 
 func TestResolve(t *testing.T) {
 	l := newLedger(t)
-	l.user(directory.SourceSCIM, "alice", "", true)
-	cookie := l.session("alice", "sub-alice")
-	s := l.service()
-	who, err := s.Resolve(t.Context(), cookie)
-	if err != nil || who.User.ID != "alice" || who.Organization.ID != acme || who.Session.Connection != connection {
-		t.Fatalf("%+v, %v", who, err)
+	l.addUser(directory.SourceSCIM, "alice", "", true)
+	cookie := l.openSession("alice", "sub-alice")
+	s := l.newService()
+	principal, err := s.Resolve(t.Context(), cookie)
+	if err != nil || principal.User.ID != "alice" || principal.Organization.ID != acme || principal.Session.Connection != connection {
+		t.Fatalf("%+v, %v", principal, err)
 	}
 	for _, bad := range []string{"", "x", cookie + "x", cookie[:len(cookie)-1]} {
 		if _, err := s.Resolve(t.Context(), bad); directory.KindOf(err) != directory.KindUnauthenticated {
@@ -29,11 +29,11 @@ func TestResolve(t *testing.T) {
 		t.Errorf("expired: %v", err)
 	}
 	s.deps.Now = time.Now
-	l.Cut(true)
+	l.SetUnavailable(true)
 	if _, err := s.Resolve(t.Context(), cookie); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("cut off: %v", err)
 	}
-	l.Cut(false)
+	l.SetUnavailable(false)
 	if err := s.Close(t.Context(), cookie); err != nil {
 		t.Fatal(err)
 	}
@@ -46,12 +46,12 @@ func TestResolve(t *testing.T) {
 }
 
 func TestRedirectURI(t *testing.T) {
-	if got := newLedger(t).service().deps.Region.OwnRedirectURI("7f"); got != "https://eu.example.com/signin-oidc/7f" {
+	if got := newLedger(t).newService().deps.Region.OwnRedirectURI("7f"); got != "https://eu.example.com/signin-oidc/7f" {
 		t.Error(got)
 	}
 }
 
-func TestReason_class(t *testing.T) {
+func TestReason_classHidesWhetherUserExists(t *testing.T) {
 	for _, reason := range []Reason{ReasonNotProvisioned, ReasonInactive, ReasonLinkConflict, ReasonForeignAccount} {
 		if reason.Class() != ClassNotProvisioned {
 			t.Errorf("%s tells who exists", reason)
@@ -87,20 +87,20 @@ func TestLedgerReason(t *testing.T) {
 
 // BenchmarkResolve checks sessions in no order, as people come: among many, each check finds other memory.
 func BenchmarkResolve(b *testing.B) {
-	for _, people := range []int{10_000, 100_000} {
-		b.Run(fmt.Sprint(people), func(b *testing.B) {
+	for _, users := range []int{10_000, 100_000} {
+		b.Run(fmt.Sprint(users), func(b *testing.B) {
 			l := newLedger(b)
-			cookies := make([]string, people)
+			cookies := make([]string, users)
 			for i := range cookies {
 				name := fmt.Sprint("user-", i)
-				l.user(directory.SourceSCIM, name, "", true)
-				cookies[i] = l.session(name, name)
+				l.addUser(directory.SourceSCIM, name, "", true)
+				cookies[i] = l.openSession(name, name)
 			}
-			s := l.service()
-			rand.Shuffle(people, func(i, j int) { cookies[i], cookies[j] = cookies[j], cookies[i] })
+			s := l.newService()
+			rand.Shuffle(users, func(i, j int) { cookies[i], cookies[j] = cookies[j], cookies[i] })
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
-				if _, err := s.Resolve(b.Context(), cookies[i%people]); err != nil {
+				if _, err := s.Resolve(b.Context(), cookies[i%users]); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -110,9 +110,9 @@ func BenchmarkResolve(b *testing.B) {
 
 func BenchmarkResolve_parallel(b *testing.B) {
 	l := newLedger(b)
-	l.user(directory.SourceSCIM, "alice", "", true)
-	cookie := l.session("alice", "sub")
-	s := l.service()
+	l.addUser(directory.SourceSCIM, "alice", "", true)
+	cookie := l.openSession("alice", "sub")
+	s := l.newService()
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {

@@ -5,44 +5,44 @@ import (
 	"time"
 )
 
-// maxSpent bounds the sign-ins that one generation of spent remembers.
-const maxSpent = 100_000
+// maxUsedCodes bounds the sign-ins that one generation of spent remembers.
+const maxUsedCodes = 100_000
 
-// spent remembers the sign-ins whose code this node has sent to the provider, for as long as they could be replayed. The ledger knows
+// usedCodeSet remembers the sign-ins whose code this node has sent to the provider, for as long as they could be replayed. The ledger knows
 // only successful ones, because anonymous callers must not write to it. So a browser that keeps the cookie that it was told to delete
 // gets one exchange from each node, and only with codes that the provider issued for this sign-in (PKCE, nonce).
-type spent struct {
-	mu     sync.Mutex
-	young  map[string]struct{} // by the transaction's id; guarded by mu, as the rest
-	old    map[string]struct{} // those of the generation before
-	turned time.Time
+type usedCodeSet struct {
+	mu       sync.Mutex
+	current  map[string]struct{} // by the transaction's id; guarded by mu, as the rest
+	previous map[string]struct{} // those of the generation before
+	rotated  time.Time
 }
 
-func newSpent() *spent { return &spent{young: make(map[string]struct{})} }
+func newUsedCodeSet() *usedCodeSet { return &usedCodeSet{current: make(map[string]struct{})} }
 
-// use notes a transaction; false when it was noted before.
-func (s *spent) use(transaction string, now time.Time) bool {
+// add notes a transaction; false when it was noted before.
+func (s *usedCodeSet) add(transaction string, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if now.Sub(s.turned) >= transactionLifetime || len(s.young) >= maxSpent {
-		s.young, s.old, s.turned = make(map[string]struct{}), s.young, now
+	if now.Sub(s.rotated) >= transactionLifetime || len(s.current) >= maxUsedCodes {
+		s.current, s.previous, s.rotated = make(map[string]struct{}), s.current, now
 	}
-	if s.has(transaction) {
+	if s.containsLocked(transaction) {
 		return false
 	}
-	s.young[transaction] = struct{}{}
+	s.current[transaction] = struct{}{}
 	return true
 }
 
-// holds reports whether a transaction was noted.
-func (s *spent) holds(transaction string) bool {
+// contains reports whether a transaction was noted.
+func (s *usedCodeSet) contains(transaction string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.has(transaction)
+	return s.containsLocked(transaction)
 }
 
-func (s *spent) has(transaction string) bool {
-	_, young := s.young[transaction]
-	_, old := s.old[transaction]
-	return young || old
+func (s *usedCodeSet) containsLocked(transaction string) bool {
+	_, inCurrent := s.current[transaction]
+	_, inPrevious := s.previous[transaction]
+	return inCurrent || inPrevious
 }

@@ -26,16 +26,16 @@ type StartRequest struct {
 	Email            string // decides by its domain only, also between an organization's connections, and becomes the login_hint
 	OrganizationSlug string
 	Connection       directory.ConnectionID
-	Issuer           string         // where the provider initiates it (Core §4): alone it must be of one enabled connection only
-	LoginHint        string         // that the provider gave; it goes back to the provider and nowhere else
-	ReturnTo         string         // where to go afterwards, target_link_uri too; anything unsafe becomes "/"
-	Demand           Demand         // of the application that the sign-in is for
-	Cookies          []*http.Cookie // of the browser, to bound how many sign-ins it has under way
-	Beside           int            // bytes of the cookie that waits at ReturnTo, besides all others
-	UserAgent        string         // of the browser, of which its family is kept with a refusal
-	Address          string         // of the browser, likewise
+	Issuer           string           // where the provider initiates it (Core §4): alone it must be of one enabled connection only
+	LoginHint        string           // that the provider gave; it goes back to the provider and nowhere else
+	ReturnTo         string           // where to go afterwards, target_link_uri too; anything unsafe becomes "/"
+	Requirements     AuthRequirements // of the application that the sign-in is for
+	Cookies          []*http.Cookie   // of the browser, to bound how many sign-ins it has under way
+	ExtraCookieBytes int              // bytes of the cookie that waits at ReturnTo, besides all others
+	UserAgent        string           // of the browser, of which its family is kept with a refusal
+	Address          string           // of the browser, likewise
 
-	repeats int // automatic retries, including this one
+	retries int // automatic retries, including this one
 }
 
 // Redirect is where to send the browser, and the cookie to give it: Secure, HttpOnly, Path=/, SameSite=Lax.
@@ -52,11 +52,11 @@ type Redirect struct {
 // except, later, a refusal. The error is a *Refusal.
 func (s *Service) Start(ctx context.Context, req StartRequest) (Redirect, error) {
 	redirect, refusal := s.start(ctx, req)
-	s.deps.Metrics.starts.WithLabelValues(outcome(refusal)).Inc()
+	s.deps.Metrics.starts.WithLabelValues(outcomeLabel(refusal)).Inc()
 	if refusal != nil {
 		s.logRefusal(ctx, "sign-in not started", refusal, req.Connection)
 		s.recordRefusal(ctx, refusal, req.Connection, directory.SignIn{
-			Way: directory.WayProvider, Email: directory.Fold(strings.TrimSpace(req.Email)), Agent: AgentOf(req.UserAgent), Address: req.Address,
+			Method: directory.SignInProvider, Email: directory.Fold(strings.TrimSpace(req.Email)), Agent: BrowserFamily(req.UserAgent), Address: req.Address,
 		})
 		return Redirect{}, refusal
 	}
@@ -64,20 +64,20 @@ func (s *Service) Start(ctx context.Context, req StartRequest) (Redirect, error)
 }
 
 func (s *Service) start(ctx context.Context, req StartRequest) (Redirect, *Refusal) {
-	connection, refusal := s.connection(ctx, req)
+	connection, refusal := s.resolveConnection(ctx, req)
 	if refusal != nil {
 		return Redirect{}, refusal
 	}
 	meta, refusal := s.metadata(ctx, connection.Issuer)
 	if refusal != nil {
-		return Redirect{}, refusal.by(connection.ID)
+		return Redirect{}, refusal.withConnection(connection.ID)
 	}
-	now, returnTo := s.deps.Now(), ReturnTo(req.ReturnTo)
+	now, returnTo := s.deps.Now(), SanitizeReturnTo(req.ReturnTo)
 	state, err := s.sealState(loginState{
-		Connection: connection.ID, ReturnTo: returnTo, Chosen: req.Demand.Select, Repeats: req.repeats, Started: now.Unix(),
+		Connection: connection.ID, ReturnTo: returnTo, SelectAccount: req.Requirements.Select, Retries: req.retries, Started: now.Unix(),
 	})
 	if err != nil {
-		return Redirect{}, refuse(ReasonInternal, err).by(connection.ID)
+		return Redirect{}, refuse(ReasonInternal, err).withConnection(connection.ID)
 	}
 	t := &transaction{
 		Format:            transactionFormat,
@@ -85,21 +85,21 @@ func (s *Service) start(ctx context.Context, req StartRequest) (Redirect, *Refus
 		Region:            s.deps.Identity.Region,
 		Connection:        connection.ID,
 		ConnectionVersion: connection.Version,
-		Trust:             connection.Trust(),
+		Trust:             connection.TrustFingerprint(),
 		Issuer:            connection.Issuer,
 		State:             state,
 		Nonce:             seal.RandomText(32),
 		Verifier:          seal.RandomText(32),
 		RedirectURI:       s.deps.Region.RedirectURI(connection),
 		ReturnTo:          returnTo,
-		Fresh:             promptOf(connection, req.Demand) == promptLogin,
+		Fresh:             promptParam(connection, req.Requirements) == promptLogin,
 		Started:           now.Unix(),
 		Expires:           now.Add(transactionLifetime).Unix(),
 	}
 	name := s.transactionCookie(t.State)
 	value, err := s.sealTransaction(name, t)
 	if err != nil {
-		return Redirect{}, refuse(ReasonInternal, err).by(connection.ID)
+		return Redirect{}, refuse(ReasonInternal, err).withConnection(connection.ID)
 	}
 	return Redirect{
 		URL:         authorizationURL(meta, connection, t, req),
@@ -107,21 +107,21 @@ func (s *Service) start(ctx context.Context, req StartRequest) (Redirect, *Refus
 		CookieValue: value,
 		CrossSite:   connection.ResponseMode == directory.ResponseFormPost,
 		MaxAge:      transactionLifetime,
-		Drop:        s.Surplus(req.Cookies, len(name)+len(value)+req.Beside),
+		Drop:        s.CookiesToDrop(req.Cookies, len(name)+len(value)+req.ExtraCookieBytes),
 	}, nil
 }
 
-// connection finds the connection to sign in through. If this node does not know it, it takes a confirmed view, because it may have
+// resolveConnection finds the connection to sign in through. If this node does not know it, it takes a confirmed view, because it may have
 // been created on another node a moment ago.
-func (s *Service) connection(ctx context.Context, req StartRequest) (*directory.Connection, *Refusal) {
+func (s *Service) resolveConnection(ctx context.Context, req StartRequest) (*directory.Connection, *Refusal) {
 	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
 		view, err := s.deps.Viewer.View(ctx, freshness)
 		if err != nil {
 			return nil, refuse(ReasonUnavailable, err)
 		}
 		if connection, ok := findConnection(view, req); ok {
-			if !planned(view, connection) {
-				return nil, refuse(ReasonPlan, nil).by(connection.ID)
+			if !planAllowsSignIn(view, connection) {
+				return nil, refuse(ReasonPlan, nil).withConnection(connection.ID)
 			}
 			return connection, nil
 		}
@@ -129,8 +129,8 @@ func (s *Service) connection(ctx context.Context, req StartRequest) (*directory.
 	return nil, refuse(ReasonNoConnection, nil)
 }
 
-// planned reports whether the plan of a connection's organization includes sign-in.
-func planned(view *state.View, connection *directory.Connection) bool {
+// planAllowsSignIn reports whether the plan of a connection's organization includes sign-in.
+func planAllowsSignIn(view *state.View, connection *directory.Connection) bool {
 	o, ok := view.Organization(connection.Organization)
 	return ok && view.Settings().Allows(o.Record().Plan).SignIn
 }
@@ -142,7 +142,7 @@ func findConnection(view *state.View, req StartRequest) (*directory.Connection, 
 		connection, ok := view.Connection(req.Connection)
 		return connection, ok && connection.Enabled && (req.Issuer == "" || req.Issuer == connection.Issuer)
 	case req.OrganizationSlug == "" && req.Issuer != "":
-		return onlyConnectionTo(view, req.Issuer)
+		return findConnectionByIssuer(view, req.Issuer)
 	}
 	var o *state.Organization
 	var ok bool
@@ -158,9 +158,9 @@ func findConnection(view *state.View, req StartRequest) (*directory.Connection, 
 	return o.ConnectionFor(domain)
 }
 
-// onlyConnectionTo finds the one enabled connection to an issuer. If several organizations use that issuer, it cannot tell
+// findConnectionByIssuer finds the one enabled connection to an issuer. If several organizations use that issuer, it cannot tell
 // which one the person belongs to.
-func onlyConnectionTo(view *state.View, issuer string) (*directory.Connection, bool) {
+func findConnectionByIssuer(view *state.View, issuer string) (*directory.Connection, bool) {
 	if !view.ProviderUsed(issuer) {
 		return nil, false
 	}
@@ -185,7 +185,7 @@ func loginHint(connection *directory.Connection, req StartRequest) string {
 		hint = strings.TrimSpace(req.Email)
 	}
 	if len(hint) > maxHint || !utf8.ValidString(hint) || strings.ContainsFunc(hint, unicode.IsControl) ||
-		req.Demand.Select || promptOf(connection, req.Demand) == promptSelect {
+		req.Requirements.Select || promptParam(connection, req.Requirements) == promptSelect {
 		return ""
 	}
 	return hint
@@ -198,7 +198,7 @@ func authorizationURL(meta *provider.Metadata, connection *directory.Connection,
 		"response_type":         {"code"},
 		"client_id":             {connection.ClientID},
 		"redirect_uri":          {t.RedirectURI},
-		"scope":                 {scopes(connection)},
+		"scope":                 {scopeParam(connection)},
 		"state":                 {t.State},
 		"nonce":                 {t.Nonce},
 		"code_challenge":        {oauth2.S256ChallengeFromVerifier(t.Verifier)},
@@ -207,10 +207,10 @@ func authorizationURL(meta *provider.Metadata, connection *directory.Connection,
 	optional := map[string]string{
 		"login_hint":    loginHint(connection, req),
 		"response_mode": string(connection.ResponseMode),
-		"prompt":        promptOf(connection, req.Demand),
+		"prompt":        promptParam(connection, req.Requirements),
 		"acr_values":    strings.Join(connection.ACRValues, " "),
 	}
-	if age := maxAgeOf(connection, req.Demand); age > 0 {
+	if age := maxAgeParam(connection, req.Requirements); age > 0 {
 		optional["max_age"] = strconv.FormatInt(age, 10)
 	}
 	for name, value := range optional {
@@ -225,8 +225,8 @@ func authorizationURL(meta *provider.Metadata, connection *directory.Connection,
 	return meta.AuthorizationEndpoint + separator + query.Encode()
 }
 
-// scopes joins what every sign-in needs with the connection's own, each once.
-func scopes(connection *directory.Connection) string {
+// scopeParam joins what every sign-in needs with the connection's own, each once.
+func scopeParam(connection *directory.Connection) string {
 	list := []string{"openid", "profile", "email"}
 	seen := map[string]bool{"openid": true, "profile": true, "email": true}
 	for _, scope := range connection.Scopes {

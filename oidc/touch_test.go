@@ -10,9 +10,9 @@ import (
 	"domicile/internal/seal"
 )
 
-func (f *flow) policy(policy directory.SignInPolicy) {
+func (f *flow) setSignInPolicy(policy directory.SignInPolicy) {
 	f.t.Helper()
-	f.must(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+	f.mustApply(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example", "acme.test"}, RootEmail: "root@acme.example",
 		Profile: directory.ProfileInterop, SignIn: policy,
 	}})
@@ -20,47 +20,47 @@ func (f *flow) policy(policy directory.SignInPolicy) {
 
 const minute = directory.Time(60_000_000)
 
-// TestFlow_policy: sessions live as long as the organization chose, or less where the provider says so.
-func TestFlow_policy(t *testing.T) {
+// TestSession_lifetimeFollowsPolicyAndSessionExpiry: sessions live as long as the organization chose, or less where the provider says so.
+func TestSession_lifetimeFollowsPolicyAndSessionExpiry(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	if session := f.succeeds("alice@acme.example"); session.Idle != 0 || session.Expires-session.Created != directory.DefaultSessionLifetime {
+	f.addAlice(nil)
+	if session := f.mustSignIn("alice@acme.example"); session.Idle != 0 || session.Expires-session.Created != directory.DefaultSessionLifetime {
 		t.Errorf("by default %+v", session)
 	}
-	f.policy(directory.SignInPolicy{SessionLifetime: 90 * minute, SessionIdle: 20 * minute})
-	done, err := f.signIn("alice@acme.example")
-	if err != nil || done.Lifetime != 90*time.Minute {
-		t.Errorf("%v, %v", done.Lifetime, err)
+	f.setSignInPolicy(directory.SignInPolicy{SessionLifetime: 90 * minute, SessionIdle: 20 * minute})
+	result, err := f.signIn("alice@acme.example")
+	if err != nil || result.Lifetime != 90*time.Minute {
+		t.Errorf("%v, %v", result.Lifetime, err)
 	}
-	session, _ := f.FSM.View().Session(seal.HashToken(done.SessionToken.Reveal()))
+	session, _ := f.FSM.View().Session(seal.HashToken(result.SessionToken.Reveal()))
 	if session.Idle != 20*minute || session.Expires-session.Created != 90*minute {
 		t.Errorf("%+v", session)
 	}
-	f.alice(map[string]any{"session_expiry": f.Now().Add(10 * time.Minute).Unix()})
-	if session := f.succeeds("alice@acme.example"); session.Expires-session.Created > 10*minute {
+	f.addAlice(map[string]any{"session_expiry": f.Now().Add(10 * time.Minute).Unix()})
+	if session := f.mustSignIn("alice@acme.example"); session.Expires-session.Created > 10*minute {
 		t.Errorf("the provider's end does not count: %+v", session)
 	}
-	f.alice(map[string]any{"session_expiry": f.Now().Add(1000 * time.Hour).Unix()})
-	if session := f.succeeds("alice@acme.example"); session.Expires-session.Created != 90*minute {
+	f.addAlice(map[string]any{"session_expiry": f.Now().Add(1000 * time.Hour).Unix()})
+	if session := f.mustSignIn("alice@acme.example"); session.Expires-session.Created != 90*minute {
 		t.Errorf("the provider lengthens a session: %+v", session)
 	}
 	for _, past := range []any{f.Now().Add(-time.Second).Unix(), 0, "tomorrow", nil} {
-		f.alice(map[string]any{"session_expiry": past})
-		f.fails("alice@acme.example", ReasonTokenTime)
+		f.addAlice(map[string]any{"session_expiry": past})
+		f.wantSignInRefused("alice@acme.example", ReasonTokenTime)
 	}
 }
 
-// TestFlow_idle: a session that is used lives on, and one that is not ends; uses are written together, and not each.
-func TestFlow_idle(t *testing.T) {
+// TestSession_expiresWhenIdle: a session that is used lives on, and one that is not ends; uses are written together, and not each.
+func TestSession_expiresWhenIdle(t *testing.T) {
 	for _, idle := range []directory.Time{minute, 20 * minute} {
 		f := newFlow(t, command.SecondLevel)
-		f.alice(nil)
-		f.policy(directory.SignInPolicy{SessionIdle: idle})
-		done, err := f.signIn("alice@acme.example")
+		f.addAlice(nil)
+		f.setSignInPolicy(directory.SignInPolicy{SessionIdle: idle})
+		result, err := f.signIn("alice@acme.example")
 		if err != nil {
 			t.Fatal(err)
 		}
-		cookie := done.SessionToken.Reveal()
+		cookie := result.SessionToken.Reveal()
 		writes := f.FSM.View().Seq()
 		step := time.Duration(idle/3) * time.Microsecond
 		for range 6 { // twice the time without use
@@ -70,12 +70,12 @@ func TestFlow_idle(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			f.service.writeTouches(t.Context())
+			f.service.flushTouches(t.Context())
 		}
 		if got := f.FSM.View().Seq() - writes; got != 6 {
 			t.Errorf("%d writes", got)
 		}
-		session, _ := f.FSM.View().SessionByID(done.Session)
+		session, _ := f.FSM.View().SessionByID(result.Session)
 		if at := directory.Time(f.Now().UnixMicro()); at-session.Seen > minute {
 			t.Errorf("seen %v", session.Seen)
 		}
@@ -83,134 +83,134 @@ func TestFlow_idle(t *testing.T) {
 		if _, err := f.service.Resolve(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
 			t.Errorf("after its idle time: %v", err)
 		}
-		f.service.writeTouches(t.Context())
+		f.service.flushTouches(t.Context())
 		if got := f.FSM.View().Seq() - writes; got != 6 {
 			t.Errorf("a session that is over was noted: %d writes", got)
 		}
 	}
 }
 
-// TestTouches_cutOff: a node that is cut off writes nothing, and forgets nothing.
-func TestTouches_cutOff(t *testing.T) {
+// TestTouches_survivePartition: a node that is cut off writes nothing, and forgets nothing.
+func TestTouches_survivePartition(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	done, err := f.signIn("alice@acme.example")
+	f.addAlice(nil)
+	result, err := f.signIn("alice@acme.example")
 	if err != nil {
 		t.Fatal(err)
 	}
 	f.Advance(2 * time.Minute)
-	if _, err := f.service.Resolve(t.Context(), done.SessionToken.Reveal()); err != nil {
+	if _, err := f.service.Resolve(t.Context(), result.SessionToken.Reveal()); err != nil {
 		t.Fatal(err)
 	}
-	f.Cut(true)
-	f.service.writeTouches(t.Context())
-	f.Cut(false)
-	f.service.writeTouches(t.Context())
-	if session, _ := f.FSM.View().SessionByID(done.Session); session.Seen == 0 {
+	f.SetUnavailable(true)
+	f.service.flushTouches(t.Context())
+	f.SetUnavailable(false)
+	f.service.flushTouches(t.Context())
+	if session, _ := f.FSM.View().SessionByID(result.Session); session.Seen == 0 {
 		t.Error("the use is lost")
 	}
-	if f.counted("domicile_session_uses_total") != 1 {
+	if f.counterValue("domicile_session_uses_total") != 1 {
 		t.Error("not counted")
 	}
 }
 
-// TestTouches_withoutLeader: a use that an election kept from being written is written with the next ones.
-func TestTouches_withoutLeader(t *testing.T) {
+// TestTouches_areRetriedAfterElection: a use that an election kept from being written is written with the next ones.
+func TestTouches_areRetriedAfterElection(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	done, err := f.signIn("alice@acme.example")
+	f.addAlice(nil)
+	result, err := f.signIn("alice@acme.example")
 	if err != nil {
 		t.Fatal(err)
 	}
 	f.Advance(2 * time.Minute)
-	if _, err := f.service.Resolve(t.Context(), done.SessionToken.Reveal()); err != nil {
+	if _, err := f.service.Resolve(t.Context(), result.SessionToken.Reveal()); err != nil {
 		t.Fatal(err)
 	}
-	f.Before(func(command.Command) error { return directory.Errorf(directory.KindUnavailable, "", "no leader") })
-	f.service.writeTouches(t.Context())
-	f.Before(nil)
-	f.service.writeTouches(t.Context())
-	if session, _ := f.FSM.View().SessionByID(done.Session); session.Seen == 0 {
+	f.BeforeApply(func(command.Command) error { return directory.Errorf(directory.KindUnavailable, "", "no leader") })
+	f.service.flushTouches(t.Context())
+	f.BeforeApply(nil)
+	f.service.flushTouches(t.Context())
+	if session, _ := f.FSM.View().SessionByID(result.Session); session.Seen == 0 {
 		t.Error("the use is lost")
 	}
 }
 
-func TestTouches_bounds(t *testing.T) {
-	touches := newTouches()
+func TestTouchBuffer_limitsSizeAndBatches(t *testing.T) {
+	touches := newTouchBuffer()
 	for i := range uint32(2 * maxTouches) {
 		var hash directory.Hash
 		binary.BigEndian.PutUint32(hash[:], i%(maxTouches+100))
-		if known := i%(maxTouches+100) < maxTouches; touches.note(hash, directory.Time(i)) != known {
+		if known := i%(maxTouches+100) < maxTouches; touches.add(hash, directory.Time(i)) != known {
 			t.Fatalf("use %d", i)
 		}
 	}
 	sum := 0
-	for _, batch := range touches.take() {
+	for _, batch := range touches.drain() {
 		if len(batch.Uses) > command.MaxSessionUses {
 			t.Fatalf("%d uses in one command", len(batch.Uses))
 		}
 		sum += len(batch.Uses)
 	}
-	if sum != maxTouches || len(touches.take()) != 0 {
+	if sum != maxTouches || len(touches.drain()) != 0 {
 		t.Errorf("%d uses", sum)
 	}
 }
 
-// TestSessions_own: a person sees and ends their own sessions and nobody else's.
-func TestSessions_own(t *testing.T) {
+// TestSessions_usersManageOnlyTheirOwn: a person sees and ends their own sessions and nobody else's.
+func TestSessions_usersManageOnlyTheirOwn(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	f.person("sub-bob", "bob@acme.example", nil)
-	f.user(directory.SourceSCIM, "bob@acme.example", "", true, "bob@acme.example")
+	f.addAlice(nil)
+	f.addAccount("sub-bob", "bob@acme.example", nil)
+	f.addUser(directory.SourceSCIM, "bob@acme.example", "", true, "bob@acme.example")
 	var cookies []string
 	var ids []directory.SessionID
 	for range 4 {
-		done, err := f.signIn("alice@acme.example")
+		result, err := f.signIn("alice@acme.example")
 		if err != nil {
 			t.Fatal(err)
 		}
-		cookies, ids = append(cookies, done.SessionToken.Reveal()), append(ids, done.Session)
+		cookies, ids = append(cookies, result.SessionToken.Reveal()), append(ids, result.Session)
 	}
 	f.provider.RemoveUser("sub-alice")
-	bob := f.succeeds("bob@acme.example")
-	who, err := f.service.Resolve(t.Context(), cookies[0])
-	if err != nil || who.Kind != directory.SessionSSO {
-		t.Fatalf("%+v, %v", who, err)
+	bob := f.mustSignIn("bob@acme.example")
+	principal, err := f.service.Resolve(t.Context(), cookies[0])
+	if err != nil || principal.Kind != directory.SessionSSO {
+		t.Fatalf("%+v, %v", principal, err)
 	}
-	list, err := f.service.Sessions(t.Context(), who)
+	list, err := f.service.Sessions(t.Context(), principal)
 	if err != nil || len(list) != 4 {
 		t.Fatalf("%d sessions, %v", len(list), err)
 	}
 	for _, id := range []directory.SessionID{bob.ID, "nothing", ""} {
-		if err := f.service.EndSession(t.Context(), who, id); directory.KindOf(err) != directory.KindNotFound {
+		if err := f.service.EndSession(t.Context(), principal, id); directory.KindOf(err) != directory.KindNotFound {
 			t.Errorf("%q: %v", id, err)
 		}
 	}
-	if err := f.service.EndSession(t.Context(), who, ids[1]); err != nil {
+	if err := f.service.EndSession(t.Context(), principal, ids[1]); err != nil {
 		t.Error(err)
 	}
 	if _, err := f.service.Resolve(t.Context(), cookies[1]); directory.KindOf(err) != directory.KindUnauthenticated {
 		t.Errorf("the ended session: %v", err)
 	}
-	if n, err := f.service.EndOtherSessions(t.Context(), who); n != 2 || err != nil {
+	if n, err := f.service.EndOtherSessions(t.Context(), principal); n != 2 || err != nil {
 		t.Errorf("%d ended, %v", n, err)
 	}
-	if list, _ := f.service.Sessions(t.Context(), who); len(list) != 1 || list[0].ID != ids[0] {
+	if list, _ := f.service.Sessions(t.Context(), principal); len(list) != 1 || list[0].ID != ids[0] {
 		t.Errorf("left: %v", list)
 	}
 	if _, ok := f.FSM.View().SessionByID(bob.ID); !ok {
 		t.Error("somebody else's session ended")
 	}
-	who.Kind = directory.SessionBreakGlass
-	if _, err := f.service.Sessions(t.Context(), who); directory.KindOf(err) != directory.KindForbidden {
+	principal.Kind = directory.SessionBreakGlass
+	if _, err := f.service.Sessions(t.Context(), principal); directory.KindOf(err) != directory.KindForbidden {
 		t.Errorf("break glass: %v", err)
 	}
-	if err := f.service.EndSession(t.Context(), who, ids[0]); directory.KindOf(err) != directory.KindForbidden {
+	if err := f.service.EndSession(t.Context(), principal, ids[0]); directory.KindOf(err) != directory.KindForbidden {
 		t.Errorf("break glass: %v", err)
 	}
 }
 
-func TestAgentOf(t *testing.T) {
+func TestBrowserFamily(t *testing.T) {
 	for header, want := range map[string]string{
 		"Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36 Edg/140.0":  "Edge on Windows",
 		"Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36":            "Chrome on Windows",
@@ -220,7 +220,7 @@ func TestAgentOf(t *testing.T) {
 		flowAgent: "Firefox on Linux", "curl/8.5.0": "", "": "", "Linux": "Linux", "Firefox/1": "Firefox",
 		"<script>alert('Firefox/1')</script> Windows": "Firefox on Windows",
 	} {
-		if got := AgentOf(header); got != want {
+		if got := BrowserFamily(header); got != want {
 			t.Errorf("%q is %q, want %q", header, got, want)
 		}
 	}

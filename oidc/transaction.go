@@ -41,27 +41,27 @@ type transaction struct {
 	Expires           int64                  `json:"exp"`
 }
 
-func (t *transaction) started() time.Time { return time.Unix(t.Started, 0) }
+func (t *transaction) startTime() time.Time { return time.Unix(t.Started, 0) }
 
-func (t *transaction) expired(now time.Time) bool { return now.Unix() >= t.Expires }
+func (t *transaction) isExpired(now time.Time) bool { return now.Unix() >= t.Expires }
 
-// begunThrough reports whether the settings of a connection that the sign-in depends on are the same as at its start.
-func (t *transaction) begunThrough(connection *directory.Connection) bool {
+// matchesConnection reports whether the settings of a connection that the sign-in depends on are the same as at its start.
+func (t *transaction) matchesConnection(connection *directory.Connection) bool {
 	if t.Trust == "" {
 		return connection.Version == t.ConnectionVersion
 	}
-	return connection.Trust() == t.Trust
+	return connection.TrustFingerprint() == t.Trust
 }
 
 const transactionPrefix = "domicile_tx_"
 
 // transactionCookie names the cookie of a transaction after its state, so that parallel tabs do not disturb each other.
 func (s *Service) transactionCookie(state string) string {
-	if s.trial != nil {
-		return s.cookie(trialPrefix + s.trial.name)
+	if s.test != nil {
+		return s.cookieName(testCookiePrefix + s.test.name)
 	}
 	sum := sha256.Sum256([]byte(state))
-	return s.cookie(transactionPrefix + base64.RawURLEncoding.EncodeToString(sum[:])[:10])
+	return s.cookieName(transactionPrefix + base64.RawURLEncoding.EncodeToString(sum[:])[:10])
 }
 
 // sealTransaction encrypts the transaction for the cookie of this name.
@@ -83,32 +83,32 @@ func (s *Service) openTransaction(name, value string) (*transaction, error) {
 	return &t, nil
 }
 
-// Surplus names the transaction cookies that a browser must drop before it gets another cookie of this size: those that no longer open
+// CookiesToDrop names the transaction cookies that a browser must drop before it gets another cookie of this size: those that no longer open
 // or have expired, and the oldest beyond the limits. A person who returns to one of them can still continue, because the state has
 // their destination.
-func (s *Service) Surplus(cookies []*http.Cookie, coming int) []string {
-	type open struct {
+func (s *Service) CookiesToDrop(cookies []*http.Cookie, newSize int) []string {
+	type liveCookie struct {
 		name    string
 		size    int
 		expires int64
 	}
 	var drop []string
-	var live []open
-	total := coming
+	var live []liveCookie
+	total := newSize
 	for _, cookie := range cookies {
 		size := len(cookie.Name) + len(cookie.Value) + len("=; ")
 		total += size
-		if !strings.HasPrefix(cookie.Name, s.cookie(transactionPrefix)) {
+		if !strings.HasPrefix(cookie.Name, s.cookieName(transactionPrefix)) {
 			continue
 		}
 		t, err := s.openTransaction(cookie.Name, cookie.Value)
-		if err != nil || t.expired(s.deps.Now()) {
+		if err != nil || t.isExpired(s.deps.Now()) {
 			drop, total = append(drop, cookie.Name), total-size
 			continue
 		}
-		live = append(live, open{cookie.Name, size, t.Expires})
+		live = append(live, liveCookie{cookie.Name, size, t.Expires})
 	}
-	slices.SortFunc(live, func(a, b open) int { return cmp.Compare(a.expires, b.expires) })
+	slices.SortFunc(live, func(a, b liveCookie) int { return cmp.Compare(a.expires, b.expires) })
 	for len(live) >= maxTransactions || len(live) > 0 && total > maxCookieHeader {
 		drop, total = append(drop, live[0].name), total-live[0].size
 		live = live[1:]

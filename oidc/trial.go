@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	trialPrefix   = "domicile_trial_"
-	maxClaims     = 100
-	maxClaimShown = 500 // bytes
+	testCookiePrefix = "domicile_trial_"
+	maxClaims        = 100
+	maxClaimLength   = 500 // bytes
 )
 
-// trial is what a Service keeps of a sign-in that is only a test.
-type trial struct {
+// testSignIn is what a Service keeps of a sign-in that is only a test.
+type testSignIn struct {
 	name   string
 	claims []Claim
 }
@@ -28,23 +28,23 @@ type trial struct {
 // Claim is a provider's claim about the person who signed in.
 type Claim struct{ Name, Value string }
 
-// Over returns the service on a temporary ledger, for one test sign-in. All checks run as usual, and sessions and links are written only
+// ForTestSignIn returns the service on a temporary ledger, for one test sign-in. All checks run as usual, and sessions and links are written only
 // to that ledger. Nothing is logged or counted. The name distinguishes its callbacks from those of real sign-ins.
-func (s *Service) Over(ledger interface {
+func (s *Service) ForTestSignIn(ledger interface {
 	command.Proposer
 	state.Viewer
 }, name string) *Service {
 	deps := s.deps
 	deps.Proposer, deps.Viewer, deps.Logger, deps.Metrics = ledger, ledger, slog.New(slog.DiscardHandler), NewMetrics(prometheus.NewRegistry())
-	there := New(deps)
-	there.trial = &trial{name: name}
-	return there
+	sandbox := New(deps)
+	sandbox.test = &testSignIn{name: name}
+	return sandbox
 }
 
-// TrialOf returns the name of the test that a callback ends, if this browser began one.
-func (s *Service) TrialOf(callback Callback) (string, bool) {
+// FindTestSignIn returns the name of the test that a callback ends, if this browser began one.
+func (s *Service) FindTestSignIn(callback Callback) (string, bool) {
 	for _, cookie := range callback.Cookies {
-		name, ok := strings.CutPrefix(cookie.Name, s.cookie(trialPrefix))
+		name, ok := strings.CutPrefix(cookie.Name, s.cookieName(testCookiePrefix))
 		if !ok {
 			continue
 		}
@@ -57,12 +57,12 @@ func (s *Service) TrialOf(callback Callback) (string, bool) {
 
 // Claims returns the provider's claims in a test, by name; none unless its tokens were valid.
 func (s *Service) Claims() []Claim {
-	slices.SortFunc(s.trial.claims, func(a, b Claim) int { return cmp.Compare(a.Name, b.Name) })
-	return s.trial.claims
+	slices.SortFunc(s.test.claims, func(a, b Claim) int { return cmp.Compare(a.Name, b.Name) })
+	return s.test.claims
 }
 
-// saw records the claims of a test. The first value of a claim wins, as in a sign-in.
-func (t *trial) saw(claims claimSet) {
+// recordClaims records the claims of a test. The first value of a claim wins, as in a sign-in.
+func (t *testSignIn) recordClaims(claims claimSet) {
 	if t == nil {
 		return
 	}
@@ -71,10 +71,10 @@ func (t *trial) saw(claims claimSet) {
 		if known || len(t.claims) == maxClaims || slices.Contains([]string{"nonce", "at_hash", "c_hash", "jti"}, name) {
 			continue // those say nothing about the person
 		}
-		value, ok := claims.text(name)
+		value, ok := claims.stringClaim(name)
 		if !ok {
 			value = string(raw)
 		}
-		t.claims = append(t.claims, Claim{directory.Cut(name, maxClaimShown), directory.Cut(value, maxClaimShown)})
+		t.claims = append(t.claims, Claim{directory.Truncate(name, maxClaimLength), directory.Truncate(value, maxClaimLength)})
 	}
 }

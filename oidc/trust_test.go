@@ -11,8 +11,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// TestFlow_changedMeanwhile: of what changes while somebody is at the provider, that counts on which the sign-in depends.
-func TestFlow_changedMeanwhile(t *testing.T) {
+// TestFlow_connectionUpdatedBeforeCallback: of what changes while somebody is at the provider, that counts on which the sign-in depends.
+func TestFlow_connectionUpdatedBeforeCallback(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(put *command.PutConnection)
 		want   Reason
@@ -33,14 +33,14 @@ func TestFlow_changedMeanwhile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFlow(t, command.SecondLevel)
-			f.alice(nil)
-			_, callback := f.walk(StartRequest{Connection: connection}, "alice@acme.example")
-			put := f.connection()
+			f.addAlice(nil)
+			_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
+			put := f.currentConnectionCommand()
 			test.change(put)
-			f.must(put)
+			f.mustApply(put)
 			_, err := f.service.Finish(t.Context(), callback)
 			if test.want != "" {
-				f.refused(err, test.want)
+				f.wantRefusal(err, test.want)
 			} else if err != nil {
 				t.Error(err)
 			}
@@ -48,49 +48,49 @@ func TestFlow_changedMeanwhile(t *testing.T) {
 	}
 }
 
-// connection is the command that puts the connection as it is.
-func (f *flow) connection() *command.PutConnection {
+// currentConnectionCommand is the command that puts the connection as it is.
+func (f *flow) currentConnectionCommand() *command.PutConnection {
 	f.t.Helper()
-	held, ok := f.FSM.View().Connection(connection)
+	conn, ok := f.FSM.View().Connection(connection)
 	if !ok {
 		f.t.Fatal("the connection is gone")
 	}
 	return &command.PutConnection{
-		ID: held.ID, Issuer: held.Issuer, ClientID: held.ClientID, ClientSecret: held.ClientSecret, Enabled: held.Enabled,
-		ConnectionSettings: held.ConnectionSettings, PreviousSecret: held.PreviousSecret,
+		ID: conn.ID, Issuer: conn.Issuer, ClientID: conn.ClientID, ClientSecret: conn.ClientSecret, Enabled: conn.Enabled,
+		ConnectionSettings: conn.ConnectionSettings, PreviousSecret: conn.PreviousSecret,
 	}
 }
 
-// TestFlow_changedAtTheEnd: the same holds for what changes after the last look, when the session is written.
-func TestFlow_changedAtTheEnd(t *testing.T) {
+// TestFlow_connectionUpdatedWhileOpeningSession: the same holds for what changes after the last look, when the session is written.
+func TestFlow_connectionUpdatedWhileOpeningSession(t *testing.T) {
 	for name, test := range map[string]struct {
 		times  int
 		change func(put *command.PutConnection)
 		want   Reason
 	}{
 		"secret":          {2, func(*command.PutConnection) {}, ""},
-		"again and again": {maxOpenings, func(*command.PutConnection) {}, ReasonConnectionChanged},
+		"again and again": {maxOpenAttempts, func(*command.PutConnection) {}, ReasonConnectionChanged},
 		"client":          {1, func(put *command.PutConnection) { put.ClientID = "another" }, ReasonConnectionChanged},
 		"its domains":     {1, func(put *command.PutConnection) { put.Domains = []string{"acme.example"} }, ""},
 		"others' domains": {1, func(put *command.PutConnection) { put.Domains = []string{"acme.test"} }, ReasonNotProvisioned},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFlow(t, command.SecondLevel)
-			f.alice(nil)
-			left := test.times
-			f.Before(func(c command.Command) error {
-				if _, opens := c.Payload.(*command.OpenSession); opens && left > 0 {
-					left--
-					put := f.connection()
-					put.ClientSecret = f.seal("newer still") // whatever changes, it has another version
+			f.addAlice(nil)
+			remaining := test.times
+			f.BeforeApply(func(c command.Command) error {
+				if _, ok := c.Payload.(*command.OpenSession); ok && remaining > 0 {
+					remaining--
+					put := f.currentConnectionCommand()
+					put.ClientSecret = f.sealSecret("newer still") // whatever changes, it has another version
 					test.change(put)
-					f.must(put)
+					f.mustApply(put)
 				}
 				return nil
 			})
 			_, err := f.signIn("alice@acme.example")
 			if test.want != "" {
-				f.refused(err, test.want)
+				f.wantRefusal(err, test.want)
 			} else if err != nil {
 				t.Error(err)
 			}
@@ -101,38 +101,38 @@ func TestFlow_changedAtTheEnd(t *testing.T) {
 	}
 }
 
-// TestTransaction_firstRelease: nodes of the first release wrote no fingerprint; they go by the version, as we do for theirs.
-func TestTransaction_firstRelease(t *testing.T) {
+// TestTransaction_withoutFingerprintFallsBackToVersion: nodes of the first release wrote no fingerprint; they go by the version, as we do for theirs.
+func TestTransaction_withoutFingerprintFallsBackToVersion(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	old := func(callback *Callback) {
+	f.addAlice(nil)
+	stripFingerprint := func(callback *Callback) {
 		t.Helper()
 		cookie := callback.Cookies[0]
-		under, err := f.service.openTransaction(cookie.Name, cookie.Value)
+		tx, err := f.service.openTransaction(cookie.Name, cookie.Value)
 		if err != nil {
 			t.Fatal(err)
 		}
-		under.Trust = ""
-		if text, _ := json.Marshal(under); slices.Contains(names(t, text), "trust") {
+		tx.Trust = ""
+		if text, _ := json.Marshal(tx); slices.Contains(jsonKeys(t, text), "trust") {
 			t.Fatalf("%s", text)
 		}
-		if cookie.Value, err = f.service.sealTransaction(cookie.Name, under); err != nil {
+		if cookie.Value, err = f.service.sealTransaction(cookie.Name, tx); err != nil {
 			t.Fatal(err)
 		}
 	}
-	_, callback := f.walk(StartRequest{Connection: connection}, "alice@acme.example")
-	old(&callback)
+	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
+	stripFingerprint(&callback)
 	if _, err := f.service.Finish(t.Context(), callback); err != nil {
 		t.Error(err)
 	}
-	_, callback = f.walk(StartRequest{Connection: connection}, "alice@acme.example")
-	old(&callback)
-	f.connect(flowSecret, "")
+	_, callback = f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
+	stripFingerprint(&callback)
+	f.putConnection(flowSecret, "")
 	_, err := f.service.Finish(t.Context(), callback)
-	f.refused(err, ReasonConnectionChanged)
+	f.wantRefusal(err, ReasonConnectionChanged)
 }
 
-func names(t *testing.T, object []byte) (names []string) {
+func jsonKeys(t *testing.T, object []byte) (names []string) {
 	t.Helper()
 	var members map[string]any
 	if err := json.Unmarshal(object, &members); err != nil {
@@ -144,52 +144,52 @@ func names(t *testing.T, object []byte) (names []string) {
 	return names
 }
 
-// TestFlow_spent: one exchange for each sign-in, whatever its outcome. A sign-in that failed on our side before the code was sent can
+// TestFlow_exchangesCodeOnlyOnce: one exchange for each sign-in, whatever its outcome. A sign-in that failed on our side before the code was sent can
 // be repeated.
-func TestFlow_spent(t *testing.T) {
+func TestFlow_exchangesCodeOnlyOnce(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
-	f.alice(nil)
-	_, callback := f.walk(StartRequest{Connection: connection}, "alice@acme.example")
-	f.Cut(true)
+	f.addAlice(nil)
+	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
+	f.SetUnavailable(true)
 	_, err := f.service.Finish(t.Context(), callback)
-	f.refused(err, ReasonUnavailable)
-	if err.(*Refusal).Spent {
+	f.wantRefusal(err, ReasonUnavailable)
+	if err.(*Refusal).CodeUsed {
 		t.Error("a code that was not sent is spent")
 	}
-	f.Cut(false)
+	f.SetUnavailable(false)
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable, oidctest.NonceOther}})
 	_, err = f.service.Finish(t.Context(), callback)
-	f.refused(err, ReasonTokenNonce)
-	if !err.(*Refusal).Spent {
+	f.wantRefusal(err, ReasonTokenNonce)
+	if !err.(*Refusal).CodeUsed {
 		t.Error("a code that was sent is not spent")
 	}
 	f.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable}})
 	f.provider.ResetRequests()
 	_, err = f.service.Finish(t.Context(), callback)
-	f.refused(err, ReasonReplayed)
+	f.wantRefusal(err, ReasonReplayed)
 	if n := f.provider.Count(oidctest.EndpointToken); n != 0 {
 		t.Errorf("the provider was asked %d times more", n)
 	}
-	f.succeeds("alice@acme.example") // another sign-in of the same browser is another matter
+	f.mustSignIn("alice@acme.example") // another sign-in of the same browser is another matter
 }
 
-func TestSpent(t *testing.T) {
+func TestUsedCodeSet(t *testing.T) {
 	f := newLedger(t)
 	now := f.Now()
-	s := newSpent()
-	if !s.use("a", now) || s.use("a", now) || !s.holds("a") || s.holds("b") {
+	s := newUsedCodeSet()
+	if !s.add("a", now) || s.add("a", now) || !s.contains("a") || s.contains("b") {
 		t.Error("a transaction is used once")
 	}
-	if s.use("a", now.Add(transactionLifetime)) {
+	if s.add("a", now.Add(transactionLifetime)) {
 		t.Error("forgotten while it may come again")
 	}
-	if !s.use("b", now.Add(2*transactionLifetime)) || s.use("b", now.Add(2*transactionLifetime)) || s.holds("a") {
+	if !s.add("b", now.Add(2*transactionLifetime)) || s.add("b", now.Add(2*transactionLifetime)) || s.contains("a") {
 		t.Error("not forgotten when it has expired")
 	}
-	for range 3 * maxSpent {
-		s.use(seal.NewID(), now)
+	for range 3 * maxUsedCodes {
+		s.add(seal.NewID(), now)
 	}
-	if n := len(s.young) + len(s.old); n > 2*maxSpent {
+	if n := len(s.current) + len(s.previous); n > 2*maxUsedCodes {
 		t.Errorf("%d are remembered", n)
 	}
 }

@@ -28,9 +28,9 @@ type Actor struct {
 	Client       string // the product of the User-Agent
 	Rate         int    // requests per second that the organization may send to a node; 0 is unlimited
 
-	first bool   // nobody has used the token before, as far as this node knows
-	types *types // of the organization, as this node knew them when the request came; nil: not looked up
-	level uint64 // of the ledger then
+	firstUse bool           // nobody has used the token before, as far as this node knows
+	types    *resourceTypes // of the organization, as this node knew them when the request came; nil: not looked up
+	level    uint64         // of the ledger then
 }
 
 // Authenticate checks a token against the organization that the URL names. Whatever is wrong with it, the caller learns
@@ -41,141 +41,141 @@ type Actor struct {
 // Tokens are looked up in the node's own memory. Only a refusal of what could be ours costs a confirmed view, because some
 // refusals make identity providers stop: what is missing may have been made on another node a moment ago.
 func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID, c Caller) (Actor, error) {
-	bearer, ok := bearerOf(c.Authorization)
+	bearer, ok := parseBearer(c.Authorization)
 	if !ok {
-		return Actor{}, unauthenticated("send the organization's SCIM token as: Authorization: Bearer <token>")
+		return Actor{}, unauthenticatedError("send the organization's SCIM token as: Authorization: Bearer <token>")
 	}
-	region, ours := seal.TokenRegion(bearer)
-	if ours && region != e.Region.ID {
-		return Actor{}, e.wrongRegion(region)
+	region, ownFormat := seal.TokenRegion(bearer)
+	if ownFormat && region != e.Region.ID {
+		return Actor{}, e.wrongRegionError(region)
 	}
 	hash := directory.Hash(seal.HashToken(bearer))
-	actor, err := e.lookUp(ctx, org, hash, state.Local())
-	if err != nil && ours && directory.KindOf(err) != directory.KindUnavailable {
-		actor, err = e.lookUp(ctx, org, hash, state.Confirmed())
+	actor, err := e.lookupActor(ctx, org, hash, state.Local())
+	if err != nil && ownFormat && directory.KindOf(err) != directory.KindUnavailable {
+		actor, err = e.lookupActor(ctx, org, hash, state.Confirmed())
 	}
 	if err != nil {
 		return Actor{}, err
 	}
-	e.Recorder.Used(org, actor.Token, e.now(), c.IP)
-	if actor.first {
-		e.Recorder.Hurry() // its owner waits to see it
+	e.Recorder.RecordUse(org, actor.Token, e.now(), c.IP)
+	if actor.firstUse {
+		e.Recorder.FlushNewUses() // its owner waits to see it
 	}
-	actor.RequestID, actor.Client = c.RequestID, product(c.UserAgent)
+	actor.RequestID, actor.Client = c.RequestID, userAgentProduct(c.UserAgent)
 	return actor, nil
 }
 
-// bearerOf reads the token from the header. Administrators type the word Bearer, quotes or angle brackets into a field that
+// parseBearer reads the token from the header. Administrators type the word Bearer, quotes or angle brackets into a field that
 // adds the word itself.
-func bearerOf(header string) (token string, ok bool) {
-	words := strings.Fields(header)
-	for len(words) > 0 && strings.EqualFold(strings.TrimSuffix(words[0], ":"), "Bearer") {
-		words, ok = words[1:], true
+func parseBearer(header string) (token string, ok bool) {
+	fields := strings.Fields(header)
+	for len(fields) > 0 && strings.EqualFold(strings.TrimSuffix(fields[0], ":"), "Bearer") {
+		fields, ok = fields[1:], true
 	}
-	token = strings.Trim(strings.Join(words, " "), `"'<>`)
+	token = strings.Trim(strings.Join(fields, " "), `"'<>`)
 	return token, ok && token != ""
 }
 
-func (e *Engine) lookUp(ctx context.Context, org directory.OrganizationID, hash directory.Hash, f state.Freshness) (Actor, error) {
+func (e *Engine) lookupActor(ctx context.Context, org directory.OrganizationID, hash directory.Hash, f state.Freshness) (Actor, error) {
 	view, err := e.Viewer.View(ctx, f)
 	if err != nil {
 		return Actor{}, err
 	}
 	if move := view.Move(org); move.State == directory.MoveLeft {
-		return Actor{}, e.moved(move)
+		return Actor{}, e.movedError(move)
 	}
 	token, ok := view.TokenByHash(hash)
-	if !ok || token.Organization != org || !token.Opens(e.now()) {
-		return Actor{}, unauthenticated("")
+	if !ok || token.Organization != org || !token.CanAuthenticate(e.now()) {
+		return Actor{}, unauthenticatedError("")
 	}
 	o, ok := view.Organization(org)
 	if !ok {
-		return Actor{}, unauthenticated("")
+		return Actor{}, unauthenticatedError("")
 	}
-	if err := served(o.Record(), view.Settings()); err != nil {
+	if err := checkAvailable(o.Record(), view.Settings()); err != nil {
 		return Actor{}, err
 	}
-	actor, err := e.actorOf(o)
+	actor, err := e.newActor(o)
 	actor.Token, actor.Rate, actor.level = token.ID, view.Settings().Rate(), view.Level()
-	actor.first = token.LastUsed == 0
+	actor.firstUse = token.LastUsed == 0
 	return actor, err
 }
 
-// actorOf is an actor of an organization without a token.
-func (e *Engine) actorOf(o *state.Organization) (Actor, error) {
+// newActor is an actor of an organization without a token.
+func (e *Engine) newActor(o *state.Organization) (Actor, error) {
 	t, err := e.types.get(o)
 	return Actor{Organization: o.Record().ID, Profile: o.Record().Profile, types: t}, err
 }
 
-// pauseSeconds is when identity providers are asked to come back to an organization that is paused.
-const pauseSeconds = 300
+// pausedRetrySeconds is when identity providers are asked to come back to an organization that is paused.
+const pausedRetrySeconds = 300
 
-// served refuses the requests of an organization that may not use SCIM now.
-func served(o *directory.Organization, settings *directory.Settings) error {
-	switch settings.BarOf(o) {
-	case directory.BarState:
-		return &Fault{Status: statusNotFound, Detail: fmt.Sprintf(
+// checkAvailable refuses the requests of an organization that may not use SCIM now.
+func checkAvailable(o *directory.Organization, settings *directory.Settings) error {
+	switch settings.SCIMBlockOf(o) {
+	case directory.SCIMBlockedByState:
+		return &Error{Status: statusNotFound, Detail: fmt.Sprintf(
 			"SCIM is not active for this organization: it is %s; the token is good and will work once SCIM is active", o.SCIM)}
-	case directory.BarPlan:
+	case directory.SCIMBlockedByPlan:
 		plan := settings.Allows(o.Plan)
-		return &Fault{Status: statusForbidden, Detail: fmt.Sprintf(
-			"this organization's plan %s does not include SCIM; the operator of the service can change the plan", inQuotes(cmp.Or(plan.Name, "(none)")))}
-	case directory.BarPaused:
-		return &Fault{Status: statusUnavailable, RetryAfter: pauseSeconds, Detail: "SCIM is paused for this organization; " +
+		return &Error{Status: statusForbidden, Detail: fmt.Sprintf(
+			"this organization's plan %s does not include SCIM; the operator of the service can change the plan", quoteName(cmp.Or(plan.Name, "(none)")))}
+	case directory.SCIMBlockedByPause:
+		return &Error{Status: statusUnavailable, RetryAfter: pausedRetrySeconds, Detail: "SCIM is paused for this organization; " +
 			"nothing is lost, what was provisioned stays as it is, come back later"}
 	}
 	return nil
 }
 
-// movedSeconds is when identity providers are asked to come back while a load balancer learns of a move.
-const movedSeconds = 30
+// movedRetrySeconds is when identity providers are asked to come back while a load balancer learns of a move.
+const movedRetrySeconds = 30
 
-// moved refuses the requests of an organization that has left. It is no redirect, which would take token and data to another region, and no
+// movedError refuses the requests of an organization that has left. It is no redirect, which would take token and data to another region, and no
 // 404 or 410, which providers take for a user who is gone.
-func (e *Engine) moved(move *directory.Move) error {
+func (e *Engine) movedError(move *directory.Move) error {
 	to := &move.Other.Region
 	if to.URL == e.Region.URL {
-		return &Fault{Status: statusUnavailable, RetryAfter: movedSeconds, Detail: "this organization has moved to another cluster at the same address; " +
+		return &Error{Status: statusUnavailable, RetryAfter: movedRetrySeconds, Detail: "this organization has moved to another cluster at the same address; " +
 			"nothing is lost, try again, and if this stays, tell the service's operator"}
 	}
-	where := to.Name
+	destination := to.Name
 	if to.ID == e.Region.ID {
-		where = "another cluster in " + to.Name
+		destination = "another cluster in " + to.Name
 	}
-	return &Fault{Status: statusMisdirected, Detail: fmt.Sprintf("this organization has moved to %s; use the base URL %s", where, to.SCIMBase(move.Organization))}
+	return &Error{Status: statusMisdirected, Detail: fmt.Sprintf("this organization has moved to %s; use the base URL %s", destination, to.SCIMBase(move.Organization))}
 }
 
-func inQuotes(name string) string { return `"` + name + `"` }
+func quoteName(name string) string { return `"` + name + `"` }
 
-func (e *Engine) wrongRegion(id string) error {
+func (e *Engine) wrongRegionError(id string) error {
 	for _, region := range e.Regions {
 		if region.ID == id {
-			return unauthenticated(fmt.Sprintf("this token belongs to region %s (%s); use the base URL that begins with %s or, if the organization has moved, a new token",
+			return unauthenticatedError(fmt.Sprintf("this token belongs to region %s (%s); use the base URL that begins with %s or, if the organization has moved, a new token",
 				region.ID, region.Name, region.SCIMBase("")))
 		}
 	}
-	return unauthenticated("")
+	return unauthenticatedError("")
 }
 
-// unauthenticated is the one 401; without a detail it says nothing about why.
-func unauthenticated(detail string) error {
+// unauthenticatedError is the one 401; without a detail it says nothing about why.
+func unauthenticatedError(detail string) error {
 	if detail == "" {
 		detail = "the bearer token is not accepted for this base URL; check the token and the URL, or create a new token"
 	}
 	return directory.Errorf(directory.KindUnauthenticated, "", "%s", detail)
 }
 
-// maxClient bounds what is kept of a User-Agent.
-const maxClient = 80
+// maxClientLength bounds what is kept of a User-Agent.
+const maxClientLength = 80
 
-// product is what a User-Agent says before its comments (RFC 9110 §10.1.5): "Okta SCIM Client 1.0.0".
-func product(agent string) string {
+// userAgentProduct is what a User-Agent says before its comments (RFC 9110 §10.1.5): "Okta SCIM Client 1.0.0".
+func userAgentProduct(agent string) string {
 	agent, _, _ = strings.Cut(agent, "(")
-	agent = strings.TrimSpace(agent[:min(len(agent), maxClient)])
-	if strings.ContainsFunc(agent, unprintable) {
+	agent = strings.TrimSpace(agent[:min(len(agent), maxClientLength)])
+	if strings.ContainsFunc(agent, isUnprintable) {
 		return ""
 	}
 	return agent
 }
 
-func unprintable(c rune) bool { return c < ' ' || c > '~' }
+func isUnprintable(c rune) bool { return c < ' ' || c > '~' }

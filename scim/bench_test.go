@@ -14,10 +14,10 @@ const benchUser = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn
 	`"phoneNumbers":[{"value":"+1 555 0100","type":"work"}],` +
 	`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"department":"Tooling","employeeNumber":"%[1]d"}}`
 
-// benchWorld has n users, each in one group of a hundred.
-func benchWorld(b *testing.B, n int) (w *world, ids []string) {
+// newBenchEnv has n users, each in one group of a hundred.
+func newBenchEnv(b *testing.B, n int) (w *testEnv, ids []string) {
 	b.Helper()
-	w = newWorld(b)
+	w = newTestEnv(b)
 	for i := range n {
 		ids = append(ids, w.create(b, scim.Users, fmt.Sprintf(benchUser, i)))
 	}
@@ -32,7 +32,7 @@ func benchWorld(b *testing.B, n int) (w *world, ids []string) {
 }
 
 func BenchmarkGet(b *testing.B) {
-	w, ids := benchWorld(b, 10_000)
+	w, ids := newBenchEnv(b, 10_000)
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		r, err := w.Get(b.Context(), w.actor, scim.Users, ids[i*7919%len(ids)], scim.Query{}, scim.Conditions{})
@@ -44,16 +44,16 @@ func BenchmarkGet(b *testing.B) {
 }
 
 func BenchmarkAuthenticate(b *testing.B) {
-	w := newWorld(b)
+	w := newTestEnv(b)
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := w.Authenticate(b.Context(), w.org, bearer(w.token)); err != nil {
+		if _, err := w.Authenticate(b.Context(), w.org, bearerCaller(w.token)); err != nil {
 			b.Fatal(err)
 		}
 	}
 }
 
-func benchList(b *testing.B, w *world, kind scim.Kind, raw string) {
+func benchList(b *testing.B, w *testEnv, kind scim.Kind, raw string) {
 	b.Helper()
 	b.ReportAllocs()
 	for b.Loop() {
@@ -70,7 +70,7 @@ func benchList(b *testing.B, w *world, kind scim.Kind, raw string) {
 }
 
 func BenchmarkList(b *testing.B) {
-	w, _ := benchWorld(b, 10_000)
+	w, _ := newBenchEnv(b, 10_000)
 	for _, c := range []struct {
 		name string
 		kind scim.Kind
@@ -98,7 +98,7 @@ func BenchmarkList(b *testing.B) {
 }
 
 func BenchmarkCreate(b *testing.B) {
-	w := newWorld(b)
+	w := newTestEnv(b)
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		r, err := w.Create(b.Context(), w.actor, scim.Users, fmt.Appendf(nil, benchUser, i), scim.Query{})
@@ -110,7 +110,7 @@ func BenchmarkCreate(b *testing.B) {
 }
 
 func BenchmarkPatchActive(b *testing.B) {
-	w, ids := benchWorld(b, 1000)
+	w, ids := newBenchEnv(b, 1000)
 	bodies := [2][]byte{}
 	for i, active := range []string{"false", "true"} {
 		bodies[i] = []byte(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":` + active + `}]}`)
@@ -128,7 +128,7 @@ func BenchmarkPatchActive(b *testing.B) {
 func BenchmarkPatchMember(b *testing.B) {
 	for _, size := range []int{1000, 20_000} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
-			w, ids := benchWorld(b, size)
+			w, ids := newBenchEnv(b, size)
 			all := ""
 			for _, id := range ids[1:] {
 				all += `,{"value":"` + id + `"}`

@@ -34,64 +34,64 @@ type bulkOperation struct {
 	version string
 	data    any
 
-	id       directory.ResourceID // of what a POST creates: chosen before anything is done, so that others can refer to it
-	refers   map[string]bool      // the bulkIds that it names, once somebody asked
-	done     bool                 // or under way
-	status   int
-	location string
-	etag     string
-	fault    *Fault
-	// of is the operation that this one completes; it has no result of its own.
-	of *bulkOperation
+	id         directory.ResourceID // of what a POST creates: chosen before anything is done, so that others can refer to it
+	references map[string]bool      // the bulkIds that it names, once somebody asked
+	done       bool                 // or under way
+	status     int
+	location   string
+	etag       string
+	failure    *Error
+	// parent is the operation that this one completes; it has no result of its own.
+	parent *bulkOperation
 }
 
 // bulkJob is one Bulk request being worked on.
 type bulkJob struct {
 	*request
-	operations []*bulkOperation
-	posts      map[string]*bulkOperation // by bulkId
-	limit      int                       // failOnErrors, 0 for no limit
-	failures   int
+	operations   []*bulkOperation
+	posts        map[string]*bulkOperation // by bulkId
+	failOnErrors int                       // failOnErrors, 0 for no limit
+	failures     int
 }
 
 // Bulk answers POST /Bulk (RFC 7644 §3.7). Each operation is atomic, the whole is not. Operations are done as if in order, but
 // for those that refer to what a later one creates: they wait for it. Groups that refer to each other in a circle are
 // created without those members first, which are added as soon as they exist.
-func (e *Engine) Bulk(ctx context.Context, a Actor, body []byte) (answer Response, err error) {
-	r := e.begin(a, directory.SyncPost, opBulk, kinds)
-	defer r.end(&answer, &err)
+func (e *Engine) Bulk(ctx context.Context, a Actor, body []byte) (resp Response, err error) {
+	r := e.newRequest(a, directory.SyncPost, opBulk, kinds)
+	defer r.finish(&resp, &err)
 	r.body.raw = body
-	job, err := r.readBulk(body)
+	job, err := r.parseBulk(body)
 	if err != nil {
 		return Response{}, err
 	}
 	job.run(ctx)
-	return Response{Status: statusOK, Body: job.answer()}, nil
+	return Response{Status: statusOK, Body: job.renderResponse()}, nil
 }
 
-func (r *request) readBulk(body []byte) (*bulkJob, error) {
+func (r *request) parseBulk(body []byte) (*bulkJob, error) {
 	if len(body) > MaxBulkBytes {
-		return nil, &Fault{Status: statusTooLarge, Detail: "a bulk request may have at most " + strconv.Itoa(MaxBulkBytes) + " bytes (maxPayloadSize)"}
+		return nil, &Error{Status: statusTooLarge, Detail: "a bulk request may have at most " + strconv.Itoa(MaxBulkBytes) + " bytes (maxPayloadSize)"}
 	}
-	o, err := r.message(body, BulkRequestURN)
+	o, err := r.parseMessage(body, BulkRequestURN)
 	if err != nil {
 		return nil, err
 	}
-	list, ok := get(o, "Operations").([]any)
+	list, ok := getMember(o, "Operations").([]any)
 	if !ok || len(list) == 0 {
 		return nil, badRequest(schema.InvalidSyntax, "Operations must be a list with at least one operation")
 	}
 	if len(list) > MaxBulkOperations {
-		return nil, &Fault{Status: statusTooLarge, Detail: "a bulk request may have at most " + strconv.Itoa(MaxBulkOperations) + " operations (maxOperations)"}
+		return nil, &Error{Status: statusTooLarge, Detail: "a bulk request may have at most " + strconv.Itoa(MaxBulkOperations) + " operations (maxOperations)"}
 	}
 	job := &bulkJob{request: r, posts: make(map[string]*bulkOperation)}
-	if v := get(o, "failOnErrors"); v != nil {
-		if job.limit, err = numberMember("failOnErrors", v); err != nil {
+	if v := getMember(o, "failOnErrors"); v != nil {
+		if job.failOnErrors, err = integerValue("failOnErrors", v); err != nil {
 			return nil, err
 		}
 	}
 	for _, item := range list {
-		operation, err := job.read(item)
+		operation, err := job.parseOperation(item)
 		if err != nil {
 			return nil, err
 		}
@@ -100,19 +100,19 @@ func (r *request) readBulk(body []byte) (*bulkJob, error) {
 	return job, nil
 }
 
-// read takes one operation. Only what makes the request as a whole unreadable is an error here.
-func (j *bulkJob) read(v any) (*bulkOperation, error) {
+// parseOperation takes one operation. Only what makes the request as a whole unreadable is an error here.
+func (j *bulkJob) parseOperation(v any) (*bulkOperation, error) {
 	o, ok := v.(schema.Object)
 	if !ok {
 		return nil, badRequest(schema.InvalidSyntax, "an operation of a bulk request must be an object")
 	}
-	text := func(name string) string {
-		s, _ := get(o, name).(string)
+	stringMember := func(name string) string {
+		s, _ := getMember(o, name).(string)
 		return s
 	}
 	operation := &bulkOperation{
-		method: strings.ToUpper(text("method")), path: text("path"), bulkID: text("bulkId"), version: text("version"),
-		data: get(o, "data"),
+		method: strings.ToUpper(stringMember("method")), path: stringMember("path"), bulkID: stringMember("bulkId"), version: stringMember("version"),
+		data: getMember(o, "data"),
 	}
 	if operation.method == "POST" && operation.bulkID != "" {
 		if _, repeated := j.posts[operation.bulkID]; repeated {
@@ -124,8 +124,8 @@ func (j *bulkJob) read(v any) (*bulkOperation, error) {
 	return operation, nil
 }
 
-// get reads a member by name without letter case.
-func get(o schema.Object, name string) any {
+// getMember reads a member by name without letter case.
+func getMember(o schema.Object, name string) any {
 	for key, v := range o {
 		if strings.EqualFold(key, name) {
 			return v
@@ -139,42 +139,42 @@ func get(o schema.Object, name string) any {
 func (j *bulkJob) run(ctx context.Context) {
 	for {
 		progress := false
-		for at, operation := range j.operations {
-			if operation.done || len(j.missing(operation)) > 0 {
+		for i, operation := range j.operations {
+			if operation.done || len(j.pendingDependencies(operation)) > 0 {
 				continue
 			}
-			if j.stopped() {
+			if j.errorLimitReached() {
 				return
 			}
-			j.do(ctx, j.together(ctx, at))
+			j.runBatch(ctx, j.nextBatch(ctx, i))
 			progress = true
 		}
-		if !progress && !j.breakCircle(ctx) {
+		if !progress && !j.breakCycle(ctx) {
 			return
 		}
 	}
 }
 
-func (j *bulkJob) stopped() bool { return j.limit > 0 && j.failures >= j.limit }
+func (j *bulkJob) errorLimitReached() bool { return j.failOnErrors > 0 && j.failures >= j.failOnErrors }
 
-// missing are the operations that must be done before this one.
-func (j *bulkJob) missing(operation *bulkOperation) []*bulkOperation {
-	var missing []*bulkOperation
-	for id := range references(operation) {
+// pendingDependencies are the operations that must be done before this one.
+func (j *bulkJob) pendingDependencies(operation *bulkOperation) []*bulkOperation {
+	var pending []*bulkOperation
+	for id := range referencedBulkIDs(operation) {
 		if post, ok := j.posts[id]; ok && !post.done && post != operation {
-			missing = append(missing, post)
+			pending = append(pending, post)
 		}
 	}
-	return missing
+	return pending
 }
 
-// references are the bulkIds that an operation names, in its path or in its data.
-func references(operation *bulkOperation) map[string]bool {
-	if operation.refers != nil {
-		return operation.refers
+// referencedBulkIDs are the bulkIds that an operation names, in its path or in its data.
+func referencedBulkIDs(operation *bulkOperation) map[string]bool {
+	if operation.references != nil {
+		return operation.references
 	}
 	found := make(map[string]bool)
-	operation.refers = found
+	operation.references = found
 	var walk func(v any)
 	walk = func(v any) {
 		switch v := v.(type) {
@@ -199,55 +199,55 @@ func references(operation *bulkOperation) map[string]bool {
 	return found
 }
 
-// breakCircle does the first operation that waits, without the members that are missing, and then adds them one by one as
+// breakCycle does the first operation that waits, without the members that are missing, and then adds them one by one as
 // they come. It is false when nothing waits, or when failOnErrors was reached.
-func (j *bulkJob) breakCircle(ctx context.Context) bool {
-	at := slices.IndexFunc(j.operations, func(operation *bulkOperation) bool { return !operation.done })
-	if at < 0 || j.stopped() {
+func (j *bulkJob) breakCycle(ctx context.Context) bool {
+	i := slices.IndexFunc(j.operations, func(operation *bulkOperation) bool { return !operation.done })
+	if i < 0 || j.errorLimitReached() {
 		return false
 	}
-	first := j.operations[at]
-	missing := j.missing(first)
+	first := j.operations[i]
+	pending := j.pendingDependencies(first)
 	data, isObject := first.data.(schema.Object)
-	if !isObject || first.method != "POST" || !isGroups(first.path) {
-		j.do(ctx, []*step{j.prepare(ctx, first)}) // it cannot be split: what it refers to is not there, and it says so
+	if !isObject || first.method != "POST" || !isGroupsPath(first.path) {
+		j.runBatch(ctx, []*bulkStep{j.newStep(ctx, first)}) // it cannot be split: what it refers to is not there, and it says so
 		return true
 	}
-	late := withoutMembers(data, missing)
-	j.do(ctx, []*step{j.prepare(ctx, first)})
-	if first.fault != nil || len(late) == 0 {
+	deferred := extractPendingMembers(data, pending)
+	j.runBatch(ctx, []*bulkStep{j.newStep(ctx, first)})
+	if first.failure != nil || len(deferred) == 0 {
 		return true
 	}
-	j.operations = slices.Insert(j.operations, at+1, &bulkOperation{
-		of: first, method: "PATCH", path: Groups.endpoint() + "/" + string(first.id),
+	j.operations = slices.Insert(j.operations, i+1, &bulkOperation{
+		parent: first, method: "PATCH", path: Groups.endpoint() + "/" + string(first.id),
 		data: schema.Object{
 			"schemas":    []any{patch.URN},
-			"Operations": []any{schema.Object{"op": "add", "path": "members", "value": late}},
+			"Operations": []any{schema.Object{"op": "add", "path": "members", "value": deferred}},
 		},
 	})
 	return true
 }
 
-// withoutMembers takes the members that refer to missing operations out of a group's data, and returns them.
-func withoutMembers(data schema.Object, missing []*bulkOperation) []any {
-	var late []any
+// extractPendingMembers takes the members that refer to missing operations out of a group's data, and returns them.
+func extractPendingMembers(data schema.Object, pending []*bulkOperation) []any {
+	var deferred []any
 	for key, v := range data {
 		list, ok := v.([]any)
 		if !ok || !strings.EqualFold(key, "members") {
 			continue
 		}
-		kept := make([]any, 0, len(list))
+		remaining := make([]any, 0, len(list))
 		for _, item := range list {
 			member, _ := item.(schema.Object)
-			reference, _ := get(member, "value").(string)
-			id, refers := strings.CutPrefix(reference, bulkPrefix)
-			if refers && slices.ContainsFunc(missing, func(post *bulkOperation) bool { return post.bulkID == id }) {
-				late = append(late, item)
+			reference, _ := getMember(member, "value").(string)
+			id, isReference := strings.CutPrefix(reference, bulkPrefix)
+			if isReference && slices.ContainsFunc(pending, func(post *bulkOperation) bool { return post.bulkID == id }) {
+				deferred = append(deferred, item)
 			} else {
-				kept = append(kept, item)
+				remaining = append(remaining, item)
 			}
 		}
-		data[key] = kept
+		data[key] = remaining
 	}
-	return late
+	return deferred
 }

@@ -14,34 +14,34 @@ var syncMethods = map[string]directory.SyncMethod{
 	"POST": directory.SyncPost, "PUT": directory.SyncPut, "PATCH": directory.SyncPatch, "DELETE": directory.SyncDelete,
 }
 
-// step is an operation as a separate request, with its own entry in the sync log.
-type step struct {
+// bulkStep is an operation as a separate request, with its own entry in the sync log.
+type bulkStep struct {
 	request
 	operation *bulkOperation
 	run       func(ctx context.Context) (Response, error)
-	// alone: no other step may run at the same time. Otherwise steps may run together if they have no claim in common.
-	alone  bool
-	claims []string
+	// exclusive: no other step may run at the same time. Otherwise steps may run together if they have no claim in common.
+	exclusive bool
+	claims    []string
 
-	answer Response
-	err    error
-	fault  any // what it panicked with
+	resp       Response
+	err        error
+	panicValue any // what it panicked with
 }
 
-// prepare reads an operation whose references are all settled.
-func (j *bulkJob) prepare(ctx context.Context, operation *bulkOperation) *step {
+// newStep reads an operation whose references are all settled.
+func (j *bulkJob) newStep(ctx context.Context, operation *bulkOperation) *bulkStep {
 	operation.done = true // before its references are resolved: it may name itself
-	s := &step{request: j.begin(j.Actor, syncMethods[operation.method], opBulk, kinds), operation: operation}
-	if err := s.read(ctx, j); err != nil {
+	s := &bulkStep{request: j.newRequest(j.Actor, syncMethods[operation.method], opBulk, kinds), operation: operation}
+	if err := s.parse(ctx, j); err != nil {
 		s.run = func(context.Context) (Response, error) { return Response{}, err }
 	}
 	return s
 }
 
-func (s *step) read(ctx context.Context, j *bulkJob) error {
+func (s *bulkStep) parse(ctx context.Context, j *bulkJob) error {
 	operation := s.operation
-	s.body = content{value: operation.data, decoded: true}
-	path, err := j.resolveText(operation.path)
+	s.body = requestBody{value: operation.data, decoded: true}
+	path, err := j.resolveString(operation.path)
 	if err != nil {
 		return err
 	}
@@ -54,18 +54,18 @@ func (s *step) read(ctx context.Context, j *bulkJob) error {
 		return err
 	}
 	if (operation.method == "POST") == (id != "") {
-		return &Fault{Status: statusMethodNotAllowed, Detail: operation.method + " is not possible on " + schema.Quote(path)}
+		return &Error{Status: statusMethodNotAllowed, Detail: operation.method + " is not possible on " + schema.Quote(path)}
 	}
-	if id != "" && operation.of == nil {
+	if id != "" && operation.parent == nil {
 		operation.location = j.Base(j.Organization) + kind.endpoint() + "/" + id
 	}
-	return s.choose(ctx, id, Conditions{IfMatch: operation.version})
+	return s.selectHandler(ctx, id, Conditions{IfMatch: operation.version})
 }
 
-// choose finds what does the operation, and what keeps others from going beside it: groups stay in their order, because who
+// selectHandler finds what does the operation, and what keeps others from going beside it: groups stay in their order, because who
 // changes from one to another must not be without both in between.
-func (s *step) choose(ctx context.Context, id string, c Conditions) error {
-	s.alone, s.claims = s.kind == Groups, []string{id}
+func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) error {
+	s.exclusive, s.claims = s.kind == Groups, []string{id}
 	switch s.operation.method {
 	case "POST":
 		if s.operation.bulkID == "" {
@@ -75,15 +75,15 @@ func (s *step) choose(ctx context.Context, id string, c Conditions) error {
 			s.run = func(ctx context.Context) (Response, error) { return s.create(ctx, s.operation.id, &Query{}) }
 			return nil
 		}
-		user, err := s.readUser(ctx)
+		user, err := s.parseNewUser(ctx)
 		s.run = func(ctx context.Context) (Response, error) { return s.addUser(ctx, s.operation.id, user, &Query{}) }
 		s.claims = append([]string{user.UserNameKey, user.ExternalID}, user.Emails...)
 		return err
 	case "PUT":
-		s.alone = true // it may take a name that another one gives up
+		s.exclusive = true // it may take a name that another one gives up
 		s.run = func(ctx context.Context) (Response, error) { return s.replace(ctx, id, &Query{}, c) }
 	case "PATCH":
-		s.alone = s.alone || mentions(s.operation.data, "userName")
+		s.exclusive = s.exclusive || containsName(s.operation.data, "userName")
 		s.run = func(ctx context.Context) (Response, error) { return s.patch(ctx, id, &Query{}, c) }
 	case "DELETE":
 		s.run = func(ctx context.Context) (Response, error) { return s.delete(ctx, id, c) }
@@ -99,7 +99,7 @@ func (j *bulkJob) resolve(v any) (any, error) {
 	switch v := v.(type) {
 	case string:
 		if strings.HasPrefix(v, bulkPrefix) {
-			return j.resolveText(v)
+			return j.resolveString(v)
 		}
 	case []any:
 		list := make([]any, len(v))
@@ -121,21 +121,21 @@ func (j *bulkJob) resolve(v any) (any, error) {
 	return v, nil
 }
 
-// resolveText replaces a reference, which may be a segment of a path. One that leads nowhere is a conflict (RFC 7644
+// resolveString replaces a reference, which may be a segment of a path. One that leads nowhere is a conflict (RFC 7644
 // §3.7.1).
-func (j *bulkJob) resolveText(text string) (string, error) {
+func (j *bulkJob) resolveString(text string) (string, error) {
 	if !strings.Contains(text, bulkPrefix) {
 		return text, nil
 	}
 	segments := strings.Split(text, "/")
 	for i, segment := range segments {
-		id, refers := strings.CutPrefix(segment, bulkPrefix)
-		if !refers {
+		id, isReference := strings.CutPrefix(segment, bulkPrefix)
+		if !isReference {
 			continue
 		}
-		post, known := j.posts[id]
-		if !known || post.fault != nil || !post.done {
-			return "", &Fault{Status: statusConflict, Detail: "the bulkId " + schema.Quote(id) + " stands for nothing that was created"}
+		post, ok := j.posts[id]
+		if !ok || post.failure != nil || !post.done {
+			return "", &Error{Status: statusConflict, Detail: "the bulkId " + schema.Quote(id) + " stands for nothing that was created"}
 		}
 		segments[i] = string(post.id)
 	}
@@ -150,28 +150,28 @@ func splitPath(path string) (kind Kind, id string, err error) {
 			return kind, id, nil
 		}
 	}
-	return kinds, "", &Fault{Status: statusNotFound, Detail: "there is no endpoint " + schema.Quote(path)}
+	return kinds, "", &Error{Status: statusNotFound, Detail: "there is no endpoint " + schema.Quote(path)}
 }
 
-// answer writes the results of what was done, in the order of the request (RFC 7644 §3.7.3).
-func (j *bulkJob) answer() []byte {
+// renderResponse writes the results of what was done, in the order of the request (RFC 7644 §3.7.3).
+func (j *bulkJob) renderResponse() []byte {
 	out := []byte(`{"schemas":["` + BulkResponseURN + `"],"Operations":[`)
 	first := true
 	for _, operation := range j.operations {
-		if !operation.done || operation.of != nil {
+		if !operation.done || operation.parent != nil {
 			continue
 		}
 		if !first {
 			out = append(out, ',')
 		}
 		first = false
-		out = operation.append(out)
+		out = operation.appendJSON(out)
 	}
 	return append(out, ']', '}')
 }
 
-func (o *bulkOperation) append(out []byte) []byte {
-	member := func(name, value string) {
+func (o *bulkOperation) appendJSON(out []byte) []byte {
+	appendMember := func(name, value string) {
 		if value == "" {
 			return
 		}
@@ -182,20 +182,20 @@ func (o *bulkOperation) append(out []byte) []byte {
 	}
 	out = append(out, `{"method":`...)
 	out = schema.AppendString(out, o.method)
-	member("bulkId", o.bulkID)
-	member("location", o.location)
-	if o.fault == nil {
-		member("version", o.etag)
+	appendMember("bulkId", o.bulkID)
+	appendMember("location", o.location)
+	if o.failure == nil {
+		appendMember("version", o.etag)
 	}
-	member("status", strconv.Itoa(o.status))
-	if o.fault != nil {
+	appendMember("status", strconv.Itoa(o.status))
+	if o.failure != nil {
 		out = append(out, `,"response":`...)
-		out = o.fault.append(out)
+		out = o.failure.appendJSON(out)
 	}
 	return append(out, '}')
 }
 
-func isGroups(path string) bool {
+func isGroupsPath(path string) bool {
 	kind, _, err := splitPath(path)
 	return err == nil && kind == Groups
 }

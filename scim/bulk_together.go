@@ -11,28 +11,28 @@ import (
 	"domicile/scim/schema"
 )
 
-// maxTogether is how many operations of Bulk requests are under way at a time on a node. They share entries of the log, and leave
+// maxConcurrentSteps is how many operations of Bulk requests are under way at a time on a node. They share entries of the log, and leave
 // room for others, however many such requests come.
-const maxTogether = 128
+const maxConcurrentSteps = 128
 
-// together returns an operation and those after it that may go beside it, because in any order they do the same as one after
+// nextBatch returns an operation and those after it that may go beside it, because in any order they do the same as one after
 // the other. They have one method, and neither refer to others nor claim the same.
-func (j *bulkJob) together(ctx context.Context, at int) []*step {
-	first := j.prepare(ctx, j.operations[at])
-	steps, claimed := []*step{first}, make(map[string]bool)
-	if first.alone {
+func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
+	first := j.newStep(ctx, j.operations[start])
+	steps, claimed := []*bulkStep{first}, make(map[string]bool)
+	if first.exclusive {
 		return steps
 	}
-	first.claim(claimed)
-	for _, operation := range j.operations[at+1:] {
+	first.tryClaim(claimed)
+	for _, operation := range j.operations[start+1:] {
 		if operation.done {
 			continue
 		}
-		if len(steps) == j.room() || operation.method != first.operation.method || len(references(operation)) > 0 {
+		if len(steps) == j.maxBatchSize() || operation.method != first.operation.method || len(referencedBulkIDs(operation)) > 0 {
 			break
 		}
-		next := j.prepare(ctx, operation)
-		if next.alone || !next.claim(claimed) {
+		next := j.newStep(ctx, operation)
+		if next.exclusive || !next.tryClaim(claimed) {
 			operation.done = false
 			break
 		}
@@ -41,19 +41,19 @@ func (j *bulkJob) together(ctx context.Context, at int) []*step {
 	return steps
 }
 
-// room is how many operations may go side by side, so that none is done after failOnErrors was reached.
-func (j *bulkJob) room() int {
+// maxBatchSize is how many operations may go side by side, so that none is done after failOnErrors was reached.
+func (j *bulkJob) maxBatchSize() int {
 	switch {
-	case j.dry:
+	case j.isDryRun:
 		return 1
-	case j.limit > 0:
-		return min(maxTogether, j.limit-j.failures)
+	case j.failOnErrors > 0:
+		return min(maxConcurrentSteps, j.failOnErrors-j.failures)
 	}
-	return maxTogether
+	return maxConcurrentSteps
 }
 
-// claim marks what a step claims, unless some of it is another one's already.
-func (s *step) claim(claimed map[string]bool) bool {
+// tryClaim marks what a step claims, unless some of it is another one's already.
+func (s *bulkStep) tryClaim(claimed map[string]bool) bool {
 	if slices.ContainsFunc(s.claims, func(text string) bool { return claimed[text] }) {
 		return false
 	}
@@ -63,16 +63,16 @@ func (s *step) claim(claimed map[string]bool) bool {
 	return true
 }
 
-// mentions reports whether a name stands anywhere in a body, as a key or in a text.
-func mentions(v any, name string) bool {
+// containsName reports whether a name stands anywhere in a body, as a key or in a text.
+func containsName(v any, name string) bool {
 	switch v := v.(type) {
 	case string:
 		return strings.Contains(strings.ToLower(v), strings.ToLower(name))
 	case []any:
-		return slices.ContainsFunc(v, func(item any) bool { return mentions(item, name) })
+		return slices.ContainsFunc(v, func(item any) bool { return containsName(item, name) })
 	case schema.Object:
 		for key, item := range v {
-			if mentions(key, name) || mentions(item, name) {
+			if containsName(key, name) || containsName(item, name) {
 				return true
 			}
 		}
@@ -80,59 +80,59 @@ func mentions(v any, name string) bool {
 	return false
 }
 
-// do does steps side by side, and then notes what became of each in their order.
-func (j *bulkJob) do(ctx context.Context, steps []*step) {
-	var running sync.WaitGroup
+// runBatch does steps side by side, and then notes what became of each in their order.
+func (j *bulkJob) runBatch(ctx context.Context, steps []*bulkStep) {
+	var wg sync.WaitGroup
 	for _, s := range steps {
-		running.Go(func() {
-			defer func() { s.fault = recover() }()
+		wg.Go(func() {
+			defer func() { s.panicValue = recover() }()
 			select {
-			case j.workshop.together <- struct{}{}:
-				defer func() { <-j.workshop.together }()
+			case j.sharedState.bulkSlots <- struct{}{}:
+				defer func() { <-j.sharedState.bulkSlots }()
 			case <-ctx.Done(): // what runs now says so
 			}
-			s.answer, s.err = s.run(ctx)
+			s.resp, s.err = s.run(ctx)
 		})
 	}
-	running.Wait()
+	wg.Wait()
 	for _, s := range steps {
-		if s.fault != nil {
-			panic(s.fault) // in the request's own goroutine, where it ends no more than the request
+		if s.panicValue != nil {
+			panic(s.panicValue) // in the request's own goroutine, where it ends no more than the request
 		}
 		j.quirks.Add(s.quirks)
-		s.tell(&s.answer, s.err)
-		s.answer.Release()
-		j.settle(ctx, s.operation, &s.answer, s.err)
+		s.recordOutcome(&s.resp, s.err)
+		s.resp.Release()
+		j.recordResult(ctx, s.operation, &s.resp, s.err)
 	}
 }
 
-// settle notes what became of an operation.
-func (j *bulkJob) settle(ctx context.Context, operation *bulkOperation, answer *Response, err error) {
+// recordResult notes what became of an operation.
+func (j *bulkJob) recordResult(ctx context.Context, operation *bulkOperation, resp *Response, err error) {
 	target := operation
-	if operation.of != nil {
-		target = operation.of
+	if operation.parent != nil {
+		target = operation.parent
 	}
 	if err != nil {
-		if operation.of != nil { // half a group must not stay behind a failure
-			r := j.begin(j.Actor, directory.SyncDelete, opDelete, Groups)
-			_, undo := r.delete(context.WithoutCancel(ctx), string(target.id), Conditions{})
-			err = errors.Join(err, undo)
+		if operation.parent != nil { // half a group must not stay behind a failure
+			r := j.newRequest(j.Actor, directory.SyncDelete, opDelete, Groups)
+			_, deleteErr := r.delete(context.WithoutCancel(ctx), string(target.id), Conditions{})
+			err = errors.Join(err, deleteErr)
 		}
-		target.fault = FaultOf(err)
-		target.status = target.fault.Status
+		target.failure = ToError(err)
+		target.status = target.failure.Status
 		if target.method == "POST" {
 			target.location = ""
 		}
 		j.failures++
 		return
 	}
-	target.etag = answer.ETag
-	if operation.of != nil {
+	target.etag = resp.ETag
+	if operation.parent != nil {
 		return
 	}
-	target.status, target.location = answer.Status, answer.Location
+	target.status, target.location = resp.Status, resp.Location
 	if operation.method == "POST" {
 		// A create may have reactivated an existing user.
-		operation.id = directory.ResourceID(answer.Location[strings.LastIndexByte(answer.Location, '/')+1:])
+		operation.id = directory.ResourceID(resp.Location[strings.LastIndexByte(resp.Location, '/')+1:])
 	}
 }

@@ -6,31 +6,33 @@ import (
 	"domicile/fsm/state"
 )
 
-// byName tells that everything of one kind is asked for in the order of its unique name, which the ledger keeps.
-func (q *query) byName() bool {
-	if len(q.plans) != 1 || q.plans[0].filtered() || q.pages {
+// isSortedByName tells that everything of one kind is asked for in the order of its unique name, which the ledger keeps.
+func (q *compiledQuery) isSortedByName() bool {
+	if len(q.plans) != 1 || q.plans[0].hasFilter() || q.useCursor {
 		return false
 	}
-	return q.sortText == nameOf(q.plans[0].kind)+" ascending" || q.descendsByName()
+	return q.sortText == nameAttribute(q.plans[0].kind)+" ascending" || q.isDescendingByName()
 }
 
-func (q *query) descendsByName() bool { return q.sortText == nameOf(q.plans[0].kind)+" descending" }
+func (q *compiledQuery) isDescendingByName() bool {
+	return q.sortText == nameAttribute(q.plans[0].kind)+" descending"
+}
 
-// nameOf is the attribute that is unique in an organization.
-func nameOf(kind Kind) string { return [kinds]string{"userName", "displayName"}[kind] }
+// nameAttribute is the attribute that is unique in an organization.
+func nameAttribute(kind Kind) string { return [kinds]string{"userName", "displayName"}[kind] }
 
-// browseByName returns a page of everything in the order of names, without decoding or sorting. Backwards, the page is the
+// listByName returns a page of everything in the order of names, without decoding or sorting. Backwards, the page is the
 // mirror image of one counted from the other end.
-func browseByName(o *state.Organization, q *query, b *buffer) page {
+func listByName(o *state.Organization, q *compiledQuery, b *buffer) page {
 	kind := q.plans[0].kind
-	total := count(o, kind)
+	total := countRecords(o, kind)
 	first, last := min(q.start, total), min(q.start+q.count, total)
-	if q.descendsByName() {
+	if q.isDescendingByName() {
 		first, last = total-last, total-first
 	}
-	seq := records(o.UsersByNamePrefix(""), userRecord)
+	seq := visibleRecords(o.UsersByNamePrefix(""), userRecord)
 	if kind == Groups {
-		seq = records(o.GroupsByNamePrefix(""), groupRecord)
+		seq = visibleRecords(o.GroupsByNamePrefix(""), groupRecord)
 	}
 	i := 0
 	for r := range seq {
@@ -42,7 +44,7 @@ func browseByName(o *state.Organization, q *query, b *buffer) page {
 		}
 		i++
 	}
-	if q.descendsByName() {
+	if q.isDescendingByName() {
 		slices.Reverse(b.records)
 	}
 	return page{total: total}

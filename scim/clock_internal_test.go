@@ -26,9 +26,9 @@ func TestAppendTime(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 20_000 {
-		check(random.Int64N(int64(lastTime)))
+		check(random.Int64N(int64(maxTime)))
 	}
-	for out, want := range map[directory.Time]string{-1: "1970-01-01T00:00:00.000Z", lastTime + 1: "9999-12-31T23:59:59.999Z"} {
+	for out, want := range map[directory.Time]string{-1: "1970-01-01T00:00:00.000Z", maxTime + 1: "9999-12-31T23:59:59.999Z"} {
 		if got := string(appendTime(nil, out)); got != want {
 			t.Errorf("%d is %s, want %s", out, got, want)
 		}

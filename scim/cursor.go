@@ -11,9 +11,9 @@ import (
 
 // position is where a page ended: the last resource shown, and under an order its sort value as a small document.
 type position struct {
-	kind   Kind
-	number directory.Number
-	sorted []byte // nil without an order
+	kind      Kind
+	number    directory.Number
+	sortValue []byte // nil without an order
 }
 
 // cursor is a position in the answer to one question (RFC 9865 §2). It is kept by the client, sealed, and bound by AAD to
@@ -21,39 +21,39 @@ type position struct {
 type cursor struct {
 	issued directory.Time
 	count  int
-	at     position
+	pos    position
 }
 
 const (
 	cursorFormat = 1
-	// cursorLife is how long a cursor is good for.
-	cursorLife = time.Hour
+	// cursorTTL is how long a cursor is good for.
+	cursorTTL = time.Hour
 )
 
 // encodeCursor seals a cursor; its alphabet is that of RFC 3986's unreserved characters.
-func (e *Engine) encodeCursor(c cursor, question []byte) string {
-	plain := make([]byte, 0, 32+len(c.at.sorted))
-	plain = append(plain, cursorFormat, byte(c.at.kind))
+func (e *Engine) encodeCursor(c cursor, aad []byte) string {
+	plain := make([]byte, 0, 32+len(c.pos.sortValue))
+	plain = append(plain, cursorFormat, byte(c.pos.kind))
 	plain = binary.AppendUvarint(plain, uint64(c.issued))
 	plain = binary.AppendUvarint(plain, uint64(c.count))
-	plain = binary.AppendUvarint(plain, uint64(c.at.number))
-	plain = append(plain, c.at.sorted...)
-	return e.Cursors.SealText(plain, question)
+	plain = binary.AppendUvarint(plain, uint64(c.pos.number))
+	plain = append(plain, c.pos.sortValue...)
+	return e.Cursors.SealText(plain, aad)
 }
 
 // decodeCursor opens what encodeCursor returned for the same token and query. Errors are those of RFC 9865 §2.1; another
 // client's cursor and an invalid one look the same.
-func (e *Engine) decodeCursor(text string, question []byte, count int) (cursor, error) {
+func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error) {
 	invalid := badRequest(schema.InvalidCursor, "the cursor is not one of this question; ask the question again from the start")
 	sealed, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || base64.RawURLEncoding.EncodeToString(sealed) != text { // the decoder skips line breaks and spare bits
 		return cursor{}, invalid
 	}
-	plain, err := e.Cursors.Open(nil, sealed, question)
+	plain, err := e.Cursors.Open(nil, sealed, aad)
 	if err != nil || len(plain) < 2 || plain[0] != cursorFormat || Kind(plain[1]) >= kinds {
 		return cursor{}, invalid
 	}
-	c := cursor{at: position{kind: Kind(plain[1])}}
+	c := cursor{pos: position{kind: Kind(plain[1])}}
 	rest := plain[2:]
 	var fields [3]uint64
 	for i := range fields {
@@ -63,12 +63,12 @@ func (e *Engine) decodeCursor(text string, question []byte, count int) (cursor, 
 		}
 		fields[i], rest = value, rest[n:]
 	}
-	c.issued, c.count, c.at.number = directory.Time(fields[0]), int(fields[1]), directory.Number(fields[2])
+	c.issued, c.count, c.pos.number = directory.Time(fields[0]), int(fields[1]), directory.Number(fields[2])
 	if len(rest) > 0 {
-		c.at.sorted = rest
+		c.pos.sortValue = rest
 	}
-	if e.now() > c.issued+directory.Time(cursorLife.Microseconds()) {
-		return cursor{}, badRequest(schema.ExpiredCursor, "the cursor has expired after %s; ask the question again from the start", cursorLife)
+	if e.now() > c.issued+directory.Time(cursorTTL.Microseconds()) {
+		return cursor{}, badRequest(schema.ExpiredCursor, "the cursor has expired after %s; ask the question again from the start", cursorTTL)
 	}
 	if count != c.count {
 		return cursor{}, badRequest(schema.InvalidCount, "count must stay what it was on the first page: %d, not %d", c.count, count)
@@ -76,8 +76,8 @@ func (e *Engine) decodeCursor(text string, question []byte, count int) (cursor, 
 	return c, nil
 }
 
-// question is what a cursor is bound to: who asks, of what, and what exactly.
-func (q *query) question(a Actor) []byte {
+// cursorAAD is what a cursor is bound to: who asks, of what, and what exactly.
+func (q *compiledQuery) cursorAAD(a Actor) []byte {
 	out := make([]byte, 0, 256)
 	for _, part := range []string{string(a.Organization), string(a.Token), q.scope, q.filterText, q.sortText} {
 		out = binary.AppendUvarint(out, uint64(len(part)))

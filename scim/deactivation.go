@@ -8,13 +8,13 @@ import (
 	"domicile/scim/schema"
 )
 
-// leftActive returns the active user whom a failed request would have deactivated or deleted. A request is rejected as a whole
+// userLeftActive returns the active user whom a failed request would have deactivated or deleted. A request is rejected as a whole
 // (RFC 7644 §3.5.2), so any other mistake in it leaves that user with access.
-func (r *request) leftActive() (*directory.User, bool) {
-	if r.kind != Users || r.seen == nil {
+func (r *request) userLeftActive() (*directory.User, bool) {
+	if r.kind != Users || r.lastOrganization == nil {
 		return nil, false
 	}
-	current, ok := find(r.seen, Users, r.id)
+	current, ok := findRecord(r.lastOrganization, Users, r.id)
 	if !ok || !current.user.Active {
 		return nil, false
 	}
@@ -22,22 +22,22 @@ func (r *request) leftActive() (*directory.User, bool) {
 	if !r.body.decoded && len(r.body.raw) > 0 {
 		body, _ = schema.DecodeJSON(r.body.raw)
 	}
-	return current.user, r.note.Method == directory.SyncDelete || deactivates(body)
+	return current.user, r.note.Method == directory.SyncDelete || isDeactivation(body)
 }
 
-// deactivates reports whether the body of a PUT or PATCH sets active to false. The body is invalid, so it cannot be compiled; this
+// isDeactivation reports whether the body of a PUT or PATCH sets active to false. The body is invalid, so it cannot be compiled; this
 // accepts the spellings of all dialects.
-func deactivates(v any) bool {
+func isDeactivation(v any) bool {
 	switch v := v.(type) {
 	case []any:
-		return slices.ContainsFunc(v, deactivates)
+		return slices.ContainsFunc(v, isDeactivation)
 	case schema.Object:
-		if path, _ := get(v, "path").(string); path != "" && !strings.EqualFold(path, schema.UserURN) {
-			return namesActive(path) && isFalse(get(v, "value"))
+		if path, _ := getMember(v, "path").(string); path != "" && !strings.EqualFold(path, schema.UserURN) {
+			return isActivePath(path) && isFalse(getMember(v, "value"))
 		}
 		for key, value := range v {
 			nested := strings.EqualFold(key, "Operations") || strings.EqualFold(key, "value") || strings.EqualFold(key, schema.UserURN)
-			if namesActive(key) && isFalse(value) || nested && deactivates(value) {
+			if isActivePath(key) && isFalse(value) || nested && isDeactivation(value) {
 				return true
 			}
 		}
@@ -45,7 +45,7 @@ func deactivates(v any) bool {
 	return false
 }
 
-func namesActive(path string) bool {
+func isActivePath(path string) bool {
 	return strings.EqualFold(path, "active") || strings.EqualFold(path, schema.UserURN+":active")
 }
 
@@ -55,12 +55,12 @@ func isFalse(v any) bool {
 	case bool:
 		return !v
 	case string:
-		value, ok := schema.BooleanText(v)
+		value, ok := schema.ParseBool(v)
 		return ok && !value
 	case []any:
 		return slices.ContainsFunc(v, isFalse)
 	case schema.Object:
-		return isFalse(get(v, "value")) || isFalse(get(v, "active"))
+		return isFalse(getMember(v, "value")) || isFalse(getMember(v, "active"))
 	}
 	return false
 }

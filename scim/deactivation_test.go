@@ -13,13 +13,13 @@ import (
 const unknownPath = `{"op":"replace","path":"noSuchAttribute[","value":"x"}`
 
 func TestSyncLog_marksFailedDeactivations(t *testing.T) {
-	w := logged(t)
-	anna, left := w.create(t, scim.Users, user("anna")), w.create(t, scim.Users, user("left"))
+	w := newTestEnvWithRecorder(t)
+	anna, left := w.create(t, scim.Users, userJSON("anna")), w.create(t, scim.Users, userJSON("left"))
 	const deactivate = `{"op":"replace","path":"active","value":false}`
 	w.patch(t, scim.Users, left, deactivate)
 	check := func(request string, want bool) {
 		t.Helper()
-		rows := w.rows(t)
+		rows := w.syncRows(t)
 		row := rows[len(rows)-1]
 		if !row.Failed() || row.FailedDeactivation() != want || want && (row.Name != "anna" || string(row.ID) != anna) {
 			t.Errorf("%s: %+v, want a failed deactivation: %v", request, row, want)
@@ -43,21 +43,21 @@ func TestSyncLog_marksFailedDeactivations(t *testing.T) {
 	}
 	_, _ = w.replace(scim.Users, anna, fmt.Sprintf(`{"schemas":[%q],"userName":"left","active":false}`, userURN), scim.Conditions{})
 	check("PUT with a name that is taken", true)
-	_, _ = w.replace(scim.Users, anna, user("left"), scim.Conditions{})
+	_, _ = w.replace(scim.Users, anna, userJSON("left"), scim.Conditions{})
 	check("PUT without active", false)
 	_, _ = w.Delete(t.Context(), w.actor, scim.Users, anna, scim.Conditions{IfMatch: `W/"999"`})
 	check("DELETE of another version", true)
-	w.bulk(t, fmt.Sprintf(`{"method":"PATCH","path":"/Users/%s","data":{"Operations":[%s,%s]}}`, anna, deactivate, unknownPath))
-	if rows := w.rows(t); rows[len(rows)-1].Method != directory.SyncPatch {
+	w.sendBulk(t, fmt.Sprintf(`{"method":"PATCH","path":"/Users/%s","data":{"Operations":[%s,%s]}}`, anna, deactivate, unknownPath))
+	if rows := w.syncRows(t); rows[len(rows)-1].Method != directory.SyncPatch {
 		t.Errorf("the last entry is not of the bulk request: %+v", rows[len(rows)-1])
 	}
 	check("Bulk", true)
 }
 
 func TestSyncLog_keepsFailedDeactivationInABurst(t *testing.T) {
-	w := logged(t)
+	w := newTestEnvWithRecorder(t)
 	w.ledger.Stop(time.Now())
-	anna := w.create(t, scim.Users, user("anna"))
+	anna := w.create(t, scim.Users, userJSON("anna"))
 	for i := range 100 {
 		operations := unknownPath
 		if i == 50 {
@@ -65,7 +65,7 @@ func TestSyncLog_keepsFailedDeactivationInABurst(t *testing.T) {
 		}
 		_, _ = w.tryPatch(scim.Users, anna, operations, scim.Conditions{})
 	}
-	if !slices.ContainsFunc(w.rows(t), func(row directory.SyncRow) bool { return row.FailedDeactivation() }) {
+	if !slices.ContainsFunc(w.syncRows(t), func(row directory.SyncRow) bool { return row.FailedDeactivation() }) {
 		t.Error("the failed deactivation was only counted")
 	}
 }

@@ -11,49 +11,49 @@ import (
 	"domicile/scim"
 )
 
-// clubs is the naive picture of who is in which group: ids of groups, each with the set of its members' ids.
-type clubs map[string]map[string]bool
+// membershipModel is the naive picture of who is in which group: ids of groups, each with the set of its members' ids.
+type membershipModel map[string]map[string]bool
 
-// TestMembership: random sequences of PATCH, PUT, POST and DELETE leave every group with the members that plain sets have,
+// TestMembership_matchesModel: random sequences of PATCH, PUT, POST and DELETE leave every group with the members that plain sets have,
 // and every user with the groups that follow from them.
-func TestMembership(t *testing.T) {
+func TestMembership_matchesModel(t *testing.T) {
 	for seed := range uint64(10) {
-		membership(t, seed)
+		checkMembership(t, seed)
 	}
 }
 
 func FuzzMembership(f *testing.F) {
 	f.Add(uint64(1))
-	f.Fuzz(membership)
+	f.Fuzz(checkMembership)
 }
 
-func membership(t *testing.T, seed uint64) {
-	w := newTown(t, seed, 6, 0)
-	model, people := clubs{}, map[string]bool{}
-	for _, u := range w.all(t, scim.Users) {
-		people[u["id"].(string)] = true
+func checkMembership(t *testing.T, seed uint64) {
+	w := newRandomEnv(t, seed, 6, 0)
+	model, users := membershipModel{}, map[string]bool{}
+	for _, u := range w.allResources(t, scim.Users) {
+		users[u["id"].(string)] = true
 	}
 	for step := range 40 {
-		what := w.meddle(t, model, people)
+		action := w.applyRandomChange(t, model, users)
 		for id, want := range model {
-			if got := w.membersOf(t, id); !maps.Equal(got, want) {
-				t.Fatalf("seed %d, step %d: %s: group %s has %v, want %v", seed, step, what, id, got, want)
+			if got := w.memberSet(t, id); !maps.Equal(got, want) {
+				t.Fatalf("seed %d, step %d: %s: group %s has %v, want %v", seed, step, action, id, got, want)
 			}
 		}
-		for id := range people {
-			direct, indirect := model.of(id)
+		for id := range users {
+			direct, indirect := model.groupsOf(id)
 			got := map[string]map[string]bool{"direct": {}, "indirect": {}}
 			for _, g := range w.get(t, scim.Users, id).Groups {
 				got[g.Type][g.Value] = true
 			}
 			if !maps.Equal(got["direct"], direct) || !maps.Equal(got["indirect"], indirect) {
-				t.Fatalf("seed %d, step %d: %s: user %s is in %v, want %v and %v", seed, step, what, id, got, direct, indirect)
+				t.Fatalf("seed %d, step %d: %s: user %s is in %v, want %v and %v", seed, step, action, id, got, direct, indirect)
 			}
 		}
 	}
 }
 
-func (w *town) membersOf(t testing.TB, group string) map[string]bool {
+func (w *randomEnv) memberSet(t testing.TB, group string) map[string]bool {
 	t.Helper()
 	set := map[string]bool{}
 	for _, m := range w.get(t, scim.Groups, group).Members {
@@ -62,8 +62,8 @@ func (w *town) membersOf(t testing.TB, group string) map[string]bool {
 	return set
 }
 
-// of returns the groups that a member is in: directly, and through others only.
-func (c clubs) of(member string) (direct, indirect map[string]bool) {
+// groupsOf returns the groups that a member is in: directly, and through others only.
+func (c membershipModel) groupsOf(member string) (direct, indirect map[string]bool) {
 	direct, indirect = map[string]bool{}, map[string]bool{}
 	queue := []string{member}
 	for i := 0; i < len(queue); i++ {
@@ -82,35 +82,35 @@ func (c clubs) of(member string) (direct, indirect map[string]bool) {
 	return direct, indirect
 }
 
-// meddle does one random thing to the model and to the engine, and says what.
-func (w *town) meddle(t testing.TB, model clubs, people map[string]bool) string {
+// applyRandomChange does one random thing to the model and to the engine, and says what.
+func (w *randomEnv) applyRandomChange(t testing.TB, model membershipModel, users map[string]bool) string {
 	t.Helper()
-	groups, everybody := slices.Sorted(maps.Keys(model)), slices.Sorted(maps.Keys(people))
-	everybody = append(everybody, groups...)
+	groups, candidates := slices.Sorted(maps.Keys(model)), slices.Sorted(maps.Keys(users))
+	candidates = append(candidates, groups...)
 	if len(groups) == 0 || len(groups) < 4 && w.IntN(6) == 0 {
-		some := w.some(everybody)
-		id := w.create(t, scim.Groups, group(fmt.Sprintf("g%d", w.Uint32()), some...))
-		model[id] = setOf(some)
+		members := w.pickSome(candidates)
+		id := w.create(t, scim.Groups, groupJSON(fmt.Sprintf("g%d", w.Uint32()), members...))
+		model[id] = setOf(members)
 		return "create"
 	}
 	id := w.choose(groups...)
 	if w.IntN(12) == 0 {
-		return w.vanish(t, model, people, w.choose(everybody...))
+		return w.deleteResource(t, model, users, w.choose(candidates...))
 	}
-	everybody = slices.DeleteFunc(everybody, func(other string) bool { return other == id }) // no group is in itself
+	candidates = slices.DeleteFunc(candidates, func(other string) bool { return other == id }) // no group is in itself
 	if w.IntN(12) == 0 {
-		some := w.some(everybody)
-		r, err := w.Replace(context.Background(), w.actor, scim.Groups, id, []byte(group("g."+id, some...)), scim.Query{}, scim.Conditions{})
+		members := w.pickSome(candidates)
+		r, err := w.Replace(context.Background(), w.actor, scim.Groups, id, []byte(groupJSON("g."+id, members...)), scim.Query{}, scim.Conditions{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.Release()
-		model[id] = setOf(some)
+		model[id] = setOf(members)
 		return "put"
 	}
 	var operations []string
 	for range 1 + w.IntN(4) {
-		operations = append(operations, w.operate(model[id], everybody))
+		operations = append(operations, w.randomMembersOp(model[id], candidates))
 	}
 	text := strings.Join(operations, ",")
 	r := w.patch(t, scim.Groups, id, text)
@@ -118,9 +118,9 @@ func (w *town) meddle(t testing.TB, model clubs, people map[string]bool) string 
 	return text
 }
 
-func (w *town) some(everybody []string) (some []string) {
+func (w *randomEnv) pickSome(candidates []string) (some []string) {
 	for range w.IntN(4) {
-		some = append(some, w.choose(everybody...))
+		some = append(some, w.choose(candidates...))
 	}
 	return some
 }
@@ -133,20 +133,20 @@ func setOf(ids []string) map[string]bool {
 	return set
 }
 
-// vanish deletes a user or a group: it is in no group any more.
-func (w *town) vanish(t testing.TB, model clubs, people map[string]bool, id string) string {
+// deleteResource deletes a user or a group: it is in no group any more.
+func (w *randomEnv) deleteResource(t testing.TB, model membershipModel, users map[string]bool, id string) string {
 	t.Helper()
 	kind := scim.Groups
-	if people[id] {
+	if users[id] {
 		kind = scim.Users
 	}
-	if len(people) == 2 && kind == scim.Users {
+	if len(users) == 2 && kind == scim.Users {
 		return "nothing"
 	}
 	if _, err := w.Delete(context.Background(), w.actor, kind, id, scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
-	delete(people, id)
+	delete(users, id)
 	delete(model, id)
 	for _, members := range model {
 		delete(members, id)
@@ -154,9 +154,9 @@ func (w *town) vanish(t testing.TB, model clubs, people map[string]bool, id stri
 	return "delete " + id
 }
 
-// operate does one random PATCH operation to a set of members and writes it as one of the clients does.
-func (w *town) operate(members map[string]bool, everybody []string) string {
-	a, b := w.choose(everybody...), w.choose(everybody...)
+// randomMembersOp does one random PATCH operation to a set of members and writes it as one of the clients does.
+func (w *randomEnv) randomMembersOp(members map[string]bool, candidates []string) string {
+	a, b := w.choose(candidates...), w.choose(candidates...)
 	list := fmt.Sprintf(`[{"$ref":null,"value":%q},{"value":%q}]`, a, b)
 	switch w.IntN(9) {
 	case 0, 1, 2:

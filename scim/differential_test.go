@@ -14,70 +14,70 @@ import (
 	"domicile/scim/schema"
 )
 
-// town is a world with a random population, and the dice that made it.
-type town struct {
-	*world
+// randomEnv is a world with a random population, and the dice that made it.
+type randomEnv struct {
+	*testEnv
 	*rand.Rand
 	types map[scim.Kind]*schema.ResourceType
 }
 
-func newTown(t testing.TB, seed uint64, users, groups int) *town {
+func newRandomEnv(t testing.TB, seed uint64, users, groups int) *randomEnv {
 	t.Helper()
-	w := &town{
-		world: newWorld(t), Rand: rand.New(rand.NewPCG(seed, 2)),
+	w := &randomEnv{
+		testEnv: newTestEnv(t), Rand: rand.New(rand.NewPCG(seed, 2)),
 		types: map[scim.Kind]*schema.ResourceType{scim.Users: schema.User(), scim.Groups: schema.Group()},
 	}
 	for i := range users {
-		w.create(t, scim.Users, w.person(i))
+		w.create(t, scim.Users, w.randomUser(i))
 	}
 	for i := range groups {
-		w.create(t, scim.Groups, w.club(t, i))
+		w.create(t, scim.Groups, w.randomGroup(t, i))
 	}
 	return w
 }
 
 // Texts are drawn from few words, some of which differ in letter case, width or composition only.
-var words = []string{"jo", "Jo", "JOAN", "joanna", "Straße", "STRASSE", "ｊｏ", "é", "e\u0301", "É", "ﬁn", "a b", "z", "Ω", "ω"}
+var sampleWords = []string{"jo", "Jo", "JOAN", "joanna", "Straße", "STRASSE", "ｊｏ", "é", "e\u0301", "É", "ﬁn", "a b", "z", "Ω", "ω"}
 
-func (w *town) word() string { return words[w.IntN(len(words))] }
+func (w *randomEnv) randomWord() string { return sampleWords[w.IntN(len(sampleWords))] }
 
-func (w *town) choose(from ...string) string { return from[w.IntN(len(from))] }
+func (w *randomEnv) choose(from ...string) string { return from[w.IntN(len(from))] }
 
-// person is a random body of a user. Its name is unique, whatever the folding.
-func (w *town) person(i int) string {
-	o := schema.Object{"userName": fmt.Sprintf("%s.%d", w.word(), i), "active": w.IntN(4) > 0}
+// randomUser is a random body of a user. Its name is unique, whatever the folding.
+func (w *randomEnv) randomUser(i int) string {
+	o := schema.Object{"userName": fmt.Sprintf("%s.%d", w.randomWord(), i), "active": w.IntN(4) > 0}
 	for name, odds := range map[string]int{"externalId": 2, "displayName": 2, "title": 3, "nickName": 4} {
 		if w.IntN(odds) == 0 {
-			o[name] = w.word()
+			o[name] = w.randomWord()
 		}
 	}
 	if w.IntN(2) == 0 {
-		o["name"] = schema.Object{"familyName": w.word(), "givenName": w.word()}
+		o["name"] = schema.Object{"familyName": w.randomWord(), "givenName": w.randomWord()}
 	}
 	for _, name := range []string{"emails", "phoneNumbers"} {
 		list, primary := []any{}, w.IntN(4)
 		for i := range w.IntN(4) {
-			list = append(list, schema.Object{"value": w.word() + w.choose("@x", "@X", ""), "type": w.choose("work", "home", "Other"), "primary": i == primary})
+			list = append(list, schema.Object{"value": w.randomWord() + w.choose("@x", "@X", ""), "type": w.choose("work", "home", "Other"), "primary": i == primary})
 		}
 		o[name] = list
 	}
 	if w.IntN(3) == 0 {
-		o[schema.EnterpriseURN] = schema.Object{"department": w.word(), "manager": schema.Object{"value": w.word()}}
+		o[schema.EnterpriseURN] = schema.Object{"department": w.randomWord(), "manager": schema.Object{"value": w.randomWord()}}
 	}
 	o["schemas"] = []any{schema.UserURN}
 	return string(schema.Marshal(w.types[scim.Users], o))
 }
 
-// club is a random body of a group, some of whose members are groups.
-func (w *town) club(t testing.TB, i int) string {
+// randomGroup is a random body of a group, some of whose members are groups.
+func (w *randomEnv) randomGroup(t testing.TB, i int) string {
 	t.Helper()
-	o := schema.Object{"schemas": []any{schema.GroupURN}, "displayName": fmt.Sprintf("%s.%d", w.word(), i)}
+	o := schema.Object{"schemas": []any{schema.GroupURN}, "displayName": fmt.Sprintf("%s.%d", w.randomWord(), i)}
 	if w.IntN(2) == 0 {
-		o["externalId"] = w.word()
+		o["externalId"] = w.randomWord()
 	}
 	members := []any{}
 	for _, kind := range []scim.Kind{scim.Users, scim.Groups} {
-		for _, r := range w.all(t, kind) {
+		for _, r := range w.allResources(t, kind) {
 			if w.IntN(6) == 0 {
 				members = append(members, schema.Object{"value": r["id"]})
 			}
@@ -87,17 +87,17 @@ func (w *town) club(t testing.TB, i int) string {
 	return string(schema.Marshal(w.types[scim.Groups], o))
 }
 
-// all reads every resource of a kind, in creation order, whole.
-func (w *town) all(t testing.TB, kind scim.Kind) []schema.Object {
+// allResources reads every resource of a kind, in creation order, whole.
+func (w *randomEnv) allResources(t testing.TB, kind scim.Kind) []schema.Object {
 	t.Helper()
 	r, err := w.List(context.Background(), w.actor, kind, scim.Query{HasCount: true, Count: scim.MaxPage})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return resources(t, r)
+	return decodeResources(t, r)
 }
 
-func resources(t testing.TB, r scim.Response) []schema.Object {
+func decodeResources(t testing.TB, r scim.Response) []schema.Object {
 	t.Helper()
 	defer r.Release()
 	v, err := schema.DecodeJSON(r.Body)
@@ -111,9 +111,9 @@ func resources(t testing.TB, r scim.Response) []schema.Object {
 	return list
 }
 
-// condition is a random comparison that makes sense for its attribute more often than not. Half of them are ones that an
+// randomComparison is a random comparison that makes sense for its attribute more often than not. Half of them are ones that an
 // index could answer.
-func (w *town) condition(t testing.TB, kind scim.Kind) string {
+func (w *randomEnv) randomComparison(t testing.TB, kind scim.Kind) string {
 	t.Helper()
 	op := w.choose("eq", "eq", "eq", "ne", "co", "sw", "ew", "gt", "ge", "lt", "le", "pr")
 	indexed := map[scim.Kind][]string{
@@ -133,14 +133,14 @@ func (w *town) condition(t testing.TB, kind scim.Kind) string {
 	if op == "pr" {
 		return name + " pr"
 	}
-	return name + " " + op + " " + string(schema.AppendString(nil, w.operand(t, name)))
+	return name + " " + op + " " + string(schema.AppendString(nil, w.randomOperand(t, name)))
 }
 
-// operand is a value to compare with: often one that is there.
-func (w *town) operand(t testing.TB, name string) string {
+// randomOperand is a value to compare with: often one that is there.
+func (w *randomEnv) randomOperand(t testing.TB, name string) string {
 	t.Helper()
-	some := func(kind scim.Kind, path string) string {
-		list := w.all(t, kind)
+	existingValue := func(kind scim.Kind, path string) string {
+		list := w.allResources(t, kind)
 		if len(list) == 0 {
 			return "none"
 		}
@@ -152,66 +152,66 @@ func (w *town) operand(t testing.TB, name string) string {
 		if name == "groups.value" || w.IntN(4) == 0 {
 			kind = scim.Groups
 		}
-		return w.choose(some(kind, "id"), some(kind, "id"), strings.ToUpper(some(kind, "id")), "nobody")
+		return w.choose(existingValue(kind, "id"), existingValue(kind, "id"), strings.ToUpper(existingValue(kind, "id")), "nobody")
 	case strings.HasPrefix(name, "meta."):
-		return some(scim.Users, name)
+		return existingValue(scim.Users, name)
 	case strings.EqualFold(name, "userName") && w.IntN(2) == 0:
-		return w.choose(strings.ToUpper(some(scim.Users, "userName")), some(scim.Users, "userName"))
+		return w.choose(strings.ToUpper(existingValue(scim.Users, "userName")), existingValue(scim.Users, "userName"))
 	case name == "displayName" && w.IntN(2) == 0:
-		return strings.ToLower(some(scim.Groups, "displayName"))
+		return strings.ToLower(existingValue(scim.Groups, "displayName"))
 	case strings.HasPrefix(name, "emails"):
-		return w.word() + w.choose("@x", "@X", "")
+		return w.randomWord() + w.choose("@x", "@X", "")
 	}
-	return w.word()
+	return w.randomWord()
 }
 
-// question is a random filter.
-func (w *town) question(t testing.TB, kind scim.Kind, depth int) string {
+// randomFilter is a random filter.
+func (w *randomEnv) randomFilter(t testing.TB, kind scim.Kind, depth int) string {
 	t.Helper()
 	switch n := w.IntN(10); {
 	case depth > 0 && n < 4:
-		return w.question(t, kind, depth-1) + w.choose(" and ", " and ", " or ") + w.question(t, kind, depth-1)
+		return w.randomFilter(t, kind, depth-1) + w.choose(" and ", " and ", " or ") + w.randomFilter(t, kind, depth-1)
 	case depth > 0 && n == 4:
-		return "not (" + w.question(t, kind, depth-1) + ")"
+		return "not (" + w.randomFilter(t, kind, depth-1) + ")"
 	case depth > 0 && n == 5:
-		return "(" + w.question(t, kind, depth-1) + ")"
+		return "(" + w.randomFilter(t, kind, depth-1) + ")"
 	case n == 6 && kind == scim.Users:
-		return fmt.Sprintf("emails[type eq %q and value %s %q]", w.choose("work", "HOME"), w.choose("eq", "eq", "sw"), w.word()+w.choose("@x", ""))
+		return fmt.Sprintf("emails[type eq %q and value %s %q]", w.choose("work", "HOME"), w.choose("eq", "eq", "sw"), w.randomWord()+w.choose("@x", ""))
 	case n == 7 && kind == scim.Groups:
-		return fmt.Sprintf("members[value eq %q%s]", w.operand(t, "id"), w.choose("", ` and type eq "User"`))
+		return fmt.Sprintf("members[value eq %q%s]", w.randomOperand(t, "id"), w.choose("", ` and type eq "User"`))
 	}
-	return w.condition(t, kind)
+	return w.randomComparison(t, kind)
 }
 
-// TestEvaluation: what an index finds is what looking at every resource finds, filters and orders alike.
-func TestEvaluation(t *testing.T) {
+// TestList_matchesFullScan: what an index finds is what looking at every resource finds, filters and orders alike.
+func TestList_matchesFullScan(t *testing.T) {
 	for seed := range uint64(8) {
-		evaluate(t, seed)
+		checkAgainstFullScan(t, seed)
 	}
 }
 
 func FuzzEvaluation(f *testing.F) {
 	f.Add(uint64(1))
-	f.Fuzz(evaluate)
+	f.Fuzz(checkAgainstFullScan)
 }
 
-func evaluate(t *testing.T, seed uint64) {
-	w := newTown(t, seed, 25, 8)
+func checkAgainstFullScan(t *testing.T, seed uint64) {
+	w := newRandomEnv(t, seed, 25, 8)
 	for range 40 {
 		kinds := []scim.Kind{scim.Users, scim.Groups}[w.IntN(2):][:1]
 		if w.IntN(6) == 0 {
 			kinds = []scim.Kind{scim.Users, scim.Groups}
 		}
-		text := w.question(t, kinds[w.IntN(len(kinds))], 2)
+		text := w.randomFilter(t, kinds[w.IntN(len(kinds))], 2)
 		sortBy, sortOrder := "", ""
 		if w.IntN(2) == 0 {
 			sortBy, sortOrder = w.choose("userName", "displayName", "emails", "title", "meta.created", "active", "externalId", "name.familyName", "id"), w.choose("ascending", "descending", "")
 		}
 		where := fmt.Sprintf("seed %d: %v: %s, sortBy %s %s", seed, kinds, text, sortBy, sortOrder)
-		want, refused := w.naive(t, kinds, text, sortBy, sortOrder)
-		got, err := w.pages(t, kinds, scim.Query{Filter: text, HasFilter: true, SortBy: sortBy, SortOrder: sortOrder}, 1+w.IntN(9), len(want))
-		if (err != nil) != (refused != nil) || err != nil && scim.FaultOf(err).ScimType != scim.FaultOf(refused).ScimType {
-			t.Fatalf("%s: got %v, want %v", where, err, refused)
+		want, wantErr := w.naiveList(t, kinds, text, sortBy, sortOrder)
+		got, err := w.listAllPages(t, kinds, scim.Query{Filter: text, HasFilter: true, SortBy: sortBy, SortOrder: sortOrder}, 1+w.IntN(9), len(want))
+		if (err != nil) != (wantErr != nil) || err != nil && scim.ToError(err).ScimType != scim.ToError(wantErr).ScimType {
+			t.Fatalf("%s: got %v, want %v", where, err, wantErr)
 		}
 		if !slices.Equal(got, want) {
 			t.Fatalf("%s:\ngot  %v\nwant %v", where, got, want)
@@ -219,20 +219,20 @@ func evaluate(t *testing.T, seed uint64) {
 	}
 }
 
-// pages asks a question page by page and returns the ids in the order of the answer.
-func (w *town) pages(t testing.TB, kinds []scim.Kind, q scim.Query, count, total int) (ids []string, err error) {
+// listAllPages asks a question page by page and returns the ids in the order of the answer.
+func (w *randomEnv) listAllPages(t testing.TB, kinds []scim.Kind, q scim.Query, count, total int) (ids []string, err error) {
 	t.Helper()
 	q.HasCount, q.Count = true, count
 	for start := 1; ; start += count {
 		q.StartIndex = start
-		r, err := w.ask(kinds, q)
+		r, err := w.runQuery(kinds, q)
 		if err != nil {
 			return nil, err
 		}
 		if got := strings.Contains(string(r.Body), fmt.Sprintf(`"totalResults":%d,`, total)); !got {
 			t.Fatalf("%+v: want totalResults %d in %.300s", q, total, r.Body)
 		}
-		list := resources(t, r)
+		list := decodeResources(t, r)
 		for _, o := range list {
 			ids = append(ids, schema.String(o, "id"))
 		}
@@ -242,15 +242,15 @@ func (w *town) pages(t testing.TB, kinds []scim.Kind, q scim.Query, count, total
 	}
 }
 
-func (w *town) ask(kinds []scim.Kind, q scim.Query) (scim.Response, error) {
+func (w *randomEnv) runQuery(kinds []scim.Kind, q scim.Query) (scim.Response, error) {
 	if len(kinds) > 1 {
 		return w.ListAll(context.Background(), w.actor, q)
 	}
 	return w.List(context.Background(), w.actor, kinds[0], q)
 }
 
-// naive looks at every resource, and sorts the matches as RFC 7644 §3.4.2.3 says.
-func (w *town) naive(t testing.TB, kinds []scim.Kind, text, sortBy, sortOrder string) (ids []string, refusal error) {
+// naiveList looks at every resource, and sorts the matches as RFC 7644 §3.4.2.3 says.
+func (w *randomEnv) naiveList(t testing.TB, kinds []scim.Kind, text, sortBy, sortOrder string) (ids []string, queryErr error) {
 	t.Helper()
 	types := make([]*schema.ResourceType, len(kinds))
 	for i, kind := range kinds {
@@ -269,7 +269,7 @@ func (w *town) naive(t testing.TB, kinds []scim.Kind, text, sortBy, sortOrder st
 	for i, kind := range kinds {
 		ref, ok := types[i].Find(sortBy)
 		known = known || ok
-		for _, o := range w.all(t, kind) {
+		for _, o := range w.allResources(t, kind) {
 			if !filter.Match(nodes[i], o) {
 				continue
 			}
@@ -281,10 +281,10 @@ func (w *town) naive(t testing.TB, kinds []scim.Kind, text, sortBy, sortOrder st
 		}
 	}
 	if !known {
-		return nil, schema.Fail(schema.InvalidPath, "", "sortBy")
+		return nil, schema.NewError(schema.InvalidPath, "", "sortBy")
 	}
 	slices.SortStableFunc(found, func(a, b match) int {
-		order := naiveOrder(a.key, b.key)
+		order := naiveCompare(a.key, b.key)
 		if sortOrder == "descending" {
 			return -order
 		}
@@ -326,8 +326,8 @@ func naiveKey(ref schema.Ref, o schema.Object) any {
 	return v
 }
 
-// naiveOrder compares two keys; what is missing comes last.
-func naiveOrder(a, b any) int {
+// naiveCompare compares two keys; what is missing comes last.
+func naiveCompare(a, b any) int {
 	switch {
 	case a == nil && b == nil:
 		return 0
@@ -345,40 +345,40 @@ func naiveOrder(a, b any) int {
 	return strings.Compare(a.(string), b.(string))
 }
 
-// pieces are what folding, trimming and the spellings of the ledger's search could get wrong.
-var pieces = []string{"jo", "JO", " ", "\t", "\u00a0", "a\nb", "Müller", "mueller", "MULLER", "u\u0308", "ß", "SS", "ﬃ", "ſ", "\u212a", "İ", "ı", "´", "\u0301", "Ꭰ", "ꭰ", "각", "\u1100\u1161", "Ǆ", "\"", "\\", "ø", "½"}
+// trickyFragments are what folding, trimming and the spellings of the ledger's search could get wrong.
+var trickyFragments = []string{"jo", "JO", " ", "\t", "\u00a0", "a\nb", "Müller", "mueller", "MULLER", "u\u0308", "ß", "SS", "ﬃ", "ſ", "\u212a", "İ", "ı", "´", "\u0301", "Ꭰ", "ꭰ", "각", "\u1100\u1161", "Ǆ", "\"", "\\", "ø", "½"}
 
-func (w *town) joined(least int) string {
+func (w *randomEnv) randomTrickyString(minFragments int) string {
 	text := w.choose("", " ")
-	for range least + w.IntN(3) {
-		text += w.choose(pieces...)
+	for range minFragments + w.IntN(3) {
+		text += w.choose(trickyFragments...)
 	}
 	return text + w.choose("", " ")
 }
 
 // What is part of a name or an address is found by the ledger's search, and is what looking at every resource finds.
-func TestEvaluation_parts(t *testing.T) {
-	w := newTown(t, 1, 0, 0)
+func TestList_substringFiltersMatchFullScan(t *testing.T) {
+	w := newRandomEnv(t, 1, 0, 0)
 	for i := range 200 {
-		o := schema.Object{"schemas": []any{schema.UserURN}, "userName": fmt.Sprint(w.joined(0), i, w.joined(0))}
+		o := schema.Object{"schemas": []any{schema.UserURN}, "userName": fmt.Sprint(w.randomTrickyString(0), i, w.randomTrickyString(0))}
 		if i%3 > 0 {
-			o["displayName"] = w.joined(1)
+			o["displayName"] = w.randomTrickyString(1)
 		}
 		if i%4 > 0 {
-			o["name"] = schema.Object{"formatted": w.joined(1)}
+			o["name"] = schema.Object{"formatted": w.randomTrickyString(1)}
 		}
 		if i%5 > 0 {
-			o["emails"] = []any{schema.Object{"value": w.joined(1)}, schema.Object{"value": w.joined(1) + "@x"}}
+			o["emails"] = []any{schema.Object{"value": w.randomTrickyString(1)}, schema.Object{"value": w.randomTrickyString(1) + "@x"}}
 		}
-		o[schema.EnterpriseURN] = schema.Object{"manager": schema.Object{"value": "m", "displayName": w.joined(1)}}
+		o[schema.EnterpriseURN] = schema.Object{"manager": schema.Object{"value": "m", "displayName": w.randomTrickyString(1)}}
 		w.create(t, scim.Users, string(schema.Marshal(w.types[scim.Users], o)))
 	}
-	all, found := w.all(t, scim.Users), 0
+	all, found := w.allResources(t, scim.Users), 0
 	for range 800 {
 		text := fmt.Sprintf("%s %s %s", w.choose("displayName", "userName", "emails.value", "emails"), w.choose("co", "sw", "ew"),
-			schema.AppendString(nil, w.joined(1)))
+			schema.AppendString(nil, w.randomTrickyString(1)))
 		if w.IntN(4) == 0 {
-			text += fmt.Sprintf(" and displayName co %s", schema.AppendString(nil, w.choose(pieces...)))
+			text += fmt.Sprintf(" and displayName co %s", schema.AppendString(nil, w.choose(trickyFragments...)))
 		}
 		n, _, err := filter.Parse(w.types[scim.Users], text, schema.Interop())
 		if err != nil {
@@ -390,7 +390,7 @@ func TestEvaluation_parts(t *testing.T) {
 				want = append(want, schema.String(o, "id"))
 			}
 		}
-		got, err := w.pages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, scim.MaxPage, len(want))
+		got, err := w.listAllPages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, scim.MaxPage, len(want))
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s: got %d, want %d (%v)", text, len(got), len(want), err)
 		}
@@ -402,15 +402,15 @@ func TestEvaluation_parts(t *testing.T) {
 }
 
 // The ledger's search knows names without the blanks around them, and with blanks for the ends of lines.
-func TestEvaluation_rareParts(t *testing.T) {
-	w := newTown(t, 1, 100, 0)
+func TestList_substringFiltersHandleWhitespace(t *testing.T) {
+	w := newRandomEnv(t, 1, 100, 0)
 	id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":"rare@x","displayName":" Zoë\n Quist "}`, schema.UserURN))
 	for text, want := range map[string]int{
 		`displayName co "quist "`: 1, `displayName sw " zoe\u0308"`: 1, `displayName co "Ë\n q"`: 1, `displayName ew "QUIST "`: 1, `displayName co "\n"`: 1,
 		`displayName co "zoe"`: 0, `displayName co "ë  q"`: 0, `displayName sw "zoë"`: 0, `displayName co "rare"`: 0, `userName ew "RARE@x"`: 1,
 		`userName ew "rare@x" and displayName co "quist"`: 1, `not (displayName co "quist") and userName co "rare"`: 0,
 	} {
-		got, err := w.pages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, 10, want)
+		got, err := w.listAllPages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, 10, want)
 		if err != nil || len(got) != want || want > 0 && got[0] != id {
 			t.Errorf("%s: %v, %v", text, got, err)
 		}

@@ -10,21 +10,21 @@ import (
 	"domicile/scim/schema"
 )
 
-// TestWalk: a walk by cursor, while resources come and go and change, shows what stayed as it was exactly once, and nothing
+// TestCursors_returnUnchangedResourcesOnce: a walk by cursor, while resources come and go and change, shows what stayed as it was exactly once, and nothing
 // twice (RFC 9865 §2). What changes what the order is by may be missed or met again: it moved.
-func TestWalk(t *testing.T) {
+func TestCursors_returnUnchangedResourcesOnce(t *testing.T) {
 	for seed := range uint64(25) {
-		walk(t, seed)
+		checkCursorPagination(t, seed)
 	}
 }
 
 func FuzzWalk(f *testing.F) {
 	f.Add(uint64(1))
-	f.Fuzz(walk)
+	f.Fuzz(checkCursorPagination)
 }
 
-func walk(t *testing.T, seed uint64) {
-	w := newTown(t, seed, 24, 3)
+func checkCursorPagination(t *testing.T, seed uint64) {
+	w := newRandomEnv(t, seed, 24, 3)
 	kinds := [][]scim.Kind{{scim.Users}, {scim.Users}, {scim.Groups}, {scim.Users, scim.Groups}}[w.IntN(4)]
 	q := scim.Query{HasCursor: true, HasCount: true, Count: 1 + w.IntN(6)}
 	if w.IntN(2) == 0 {
@@ -36,57 +36,57 @@ func walk(t *testing.T, seed uint64) {
 			q.SortBy = w.choose("userName", "emails", "emails.value", "title", "active", "name.familyName", schema.EnterpriseURN+":department")
 		}
 	}
-	before := w.ids(t, kinds, q)
-	moved, met := map[string]bool{}, []string{}
+	before := w.queryIDs(t, kinds, q)
+	changed, seen := map[string]bool{}, []string{}
 	for page := 0; ; page++ {
 		if page > 200 {
 			t.Fatalf("seed %d: %+v never ends", seed, q)
 		}
-		r, err := w.ask(kinds, q)
+		r, err := w.runQuery(kinds, q)
 		if err != nil {
 			t.Fatalf("seed %d: %+v: %v", seed, q, err)
 		}
-		answered := read(t, scim.Response{Body: slices.Clone(r.Body)})
-		met = append(met, ids(answered)...)
+		body := decodeBody(t, scim.Response{Body: slices.Clone(r.Body)})
+		seen = append(seen, resourceIDs(body)...)
 		r.Release()
-		if q.Cursor = answered.NextCursor; q.Cursor == "" {
+		if q.Cursor = body.NextCursor; q.Cursor == "" {
 			break
 		}
 		for range w.IntN(3) {
-			moved[w.disturb(t)] = true
+			changed[w.changeRandomResource(t)] = true
 		}
 	}
-	stayed := slices.DeleteFunc(before, func(id string) bool { return moved[id] })
-	steady := slices.DeleteFunc(slices.Clone(met), func(id string) bool { return !slices.Contains(stayed, id) })
-	if !slices.Equal(steady, stayed) {
-		t.Fatalf("seed %d: %+v\nmet    %v\nstayed %v", seed, q, steady, stayed)
+	unchanged := slices.DeleteFunc(before, func(id string) bool { return changed[id] })
+	seenUnchanged := slices.DeleteFunc(slices.Clone(seen), func(id string) bool { return !slices.Contains(unchanged, id) })
+	if !slices.Equal(seenUnchanged, unchanged) {
+		t.Fatalf("seed %d: %+v\nmet    %v\nstayed %v", seed, q, seenUnchanged, unchanged)
 	}
-	if repeated := len(met) - len(slices.Compact(slices.Sorted(slices.Values(met)))); repeated > 0 && q.SortBy == "" {
+	if repeated := len(seen) - len(slices.Compact(slices.Sorted(slices.Values(seen)))); repeated > 0 && q.SortBy == "" {
 		t.Fatalf("seed %d: %+v shows %d twice", seed, q, repeated)
 	}
 }
 
-// ids are what a question finds, in order, in one page.
-func (w *town) ids(t testing.TB, kinds []scim.Kind, q scim.Query) (list []string) {
+// queryIDs are what a question finds, in order, in one page.
+func (w *randomEnv) queryIDs(t testing.TB, kinds []scim.Kind, q scim.Query) (list []string) {
 	t.Helper()
 	q.HasCursor, q.Count = false, scim.MaxPage
-	r, err := w.ask(kinds, q)
+	r, err := w.runQuery(kinds, q)
 	if err != nil {
 		t.Fatalf("%+v: %v", q, err)
 	}
-	for _, o := range resources(t, r) {
+	for _, o := range decodeResources(t, r) {
 		list = append(list, schema.String(o, "id"))
 	}
 	return list
 }
 
-// disturb creates, deletes or changes a random resource and returns its id.
-func (w *town) disturb(t testing.TB) string {
+// changeRandomResource creates, deletes or changes a random resource and returns its id.
+func (w *randomEnv) changeRandomResource(t testing.TB) string {
 	t.Helper()
 	kind := scim.Kind(w.IntN(2))
-	list := w.all(t, kind)
+	list := w.allResources(t, kind)
 	if len(list) == 0 || w.IntN(3) == 0 {
-		return w.create(t, scim.Users, w.person(1000+int(w.Uint32())))
+		return w.create(t, scim.Users, w.randomUser(1000+int(w.Uint32())))
 	}
 	id := schema.String(list[w.IntN(len(list))], "id")
 	if w.IntN(2) == 0 {
@@ -97,7 +97,7 @@ func (w *town) disturb(t testing.TB) string {
 	}
 	name := map[scim.Kind]string{scim.Users: "title", scim.Groups: "externalId"}[kind]
 	r := w.patch(t, kind, id, fmt.Sprintf(`{"op":"replace","path":%q,"value":%q},{"op":"replace","path":"displayName","value":"%s.%d"}`,
-		name, w.word(), w.word(), w.Uint32()))
+		name, w.randomWord(), w.randomWord(), w.Uint32()))
 	r.Release()
 	return id
 }

@@ -46,7 +46,7 @@ type authenticationScheme struct {
 	Primary     bool   `json:"primary"`
 }
 
-type config struct {
+type serviceProviderConfig struct {
 	Schemas               []string               `json:"schemas"`
 	Patch                 supported              `json:"patch"`
 	Bulk                  bulkSupport            `json:"bulk"`
@@ -62,7 +62,7 @@ type config struct {
 // ServiceProviderConfig says what the service can do (RFC 7644 §4). It tells nothing about an organization, not even
 // whether it exists, so it needs no Actor.
 func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (Response, error) {
-	return document(q, config{
+	return discoveryResponse(q, serviceProviderConfig{
 		Schemas: []string{ConfigURN},
 		Patch:   supported{true},
 		Bulk:    bulkSupport{true, MaxBulkOperations, MaxBulkBytes},
@@ -71,7 +71,7 @@ func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (R
 		ETag:    supported{true},
 		Pagination: pagination{
 			Cursor: true, Index: true, DefaultPaginationMethod: "index",
-			DefaultPageSize: defaultPage, MaxPageSize: MaxPage, CursorTimeout: int(cursorLife.Seconds()),
+			DefaultPageSize: defaultPage, MaxPageSize: MaxPage, CursorTimeout: int(cursorTTL.Seconds()),
 		},
 		AuthenticationSchemes: []authenticationScheme{{
 			Type: "oauthbearertoken", Name: "Bearer token", Primary: true,
@@ -89,86 +89,86 @@ func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (R
 // ResourceTypes lists the kinds of resources (RFC 7643 §6). An actor sees those of its organization; the zero Actor, for
 // a caller without a token, sees what is the same everywhere.
 func (e *Engine) ResourceTypes(ctx context.Context, org directory.OrganizationID, a Actor, q Query) (Response, error) {
-	docs, err := e.resourceTypes(ctx, org, a)
+	docs, err := e.resourceTypeDocs(ctx, org, a)
 	if err != nil {
 		return Response{}, err
 	}
-	return document(q, listOf(docs))
+	return discoveryResponse(q, newDocumentList(docs))
 }
 
 // ResourceType describes one kind of resource by its name, to whom ResourceTypes does.
 func (e *Engine) ResourceType(ctx context.Context, org directory.OrganizationID, a Actor, name string, q Query) (Response, error) {
-	docs, err := e.resourceTypes(ctx, org, a)
+	docs, err := e.resourceTypeDocs(ctx, org, a)
 	if err != nil {
 		return Response{}, err
 	}
 	for _, doc := range docs {
 		if strings.EqualFold(doc.ID, name) {
-			return document(q, doc)
+			return discoveryResponse(q, doc)
 		}
 	}
-	return Response{}, &Fault{Status: statusNotFound, Detail: "there is no resource type " + schema.Quote(name)}
+	return Response{}, &Error{Status: statusNotFound, Detail: "there is no resource type " + schema.Quote(name)}
 }
 
 // Schemas lists the schemas (RFC 7643 §7), to whom ResourceTypes does.
 func (e *Engine) Schemas(ctx context.Context, org directory.OrganizationID, a Actor, q Query) (Response, error) {
-	docs, err := e.schemas(ctx, org, a)
+	docs, err := e.schemaDocs(ctx, org, a)
 	if err != nil {
 		return Response{}, err
 	}
-	return document(q, listOf(docs))
+	return discoveryResponse(q, newDocumentList(docs))
 }
 
 // Schema describes one schema by its URN, to whom ResourceTypes does.
 func (e *Engine) Schema(ctx context.Context, org directory.OrganizationID, a Actor, urn string, q Query) (Response, error) {
-	docs, err := e.schemas(ctx, org, a)
+	docs, err := e.schemaDocs(ctx, org, a)
 	if err != nil {
 		return Response{}, err
 	}
 	for _, doc := range docs {
 		if strings.EqualFold(doc.ID, urn) {
-			return document(q, doc)
+			return discoveryResponse(q, doc)
 		}
 	}
-	return Response{}, &Fault{Status: statusNotFound, Detail: "there is no schema " + schema.Quote(urn)}
+	return Response{}, &Error{Status: statusNotFound, Detail: "there is no schema " + schema.Quote(urn)}
 }
 
 // Me answers everything below /Me (RFC 7644 §3.11): a token is a machine's and has no user.
-func (e *Engine) Me(a Actor) (answer Response, err error) {
-	r := e.begin(a, directory.SyncGet, opGet, kinds)
-	defer r.end(&answer, &err)
-	return Response{}, &Fault{Status: statusNotImplemented, Detail: "/Me is not offered: a provisioning token belongs to no user"}
+func (e *Engine) Me(a Actor) (resp Response, err error) {
+	r := e.newRequest(a, directory.SyncGet, opGet, kinds)
+	defer r.finish(&resp, &err)
+	return Response{}, &Error{Status: statusNotImplemented, Detail: "/Me is not offered: a provisioning token belongs to no user"}
 }
 
 // typesFor are what an actor may know of.
-func (e *Engine) typesFor(ctx context.Context, a Actor) (*types, error) {
+func (e *Engine) typesFor(ctx context.Context, a Actor) (*resourceTypes, error) {
 	if a.Organization == "" {
 		return e.types.standard, nil
 	}
-	r := e.begin(a, directory.SyncGet, opGet, kinds)
-	v, err := r.look(ctx, state.Confirmed())
+	r := e.newRequest(a, directory.SyncGet, opGet, kinds)
+	v, err := r.loadView(ctx, state.Confirmed())
 	return v.types, err
 }
 
-func (e *Engine) resourceTypes(ctx context.Context, org directory.OrganizationID, a Actor) ([]schema.ResourceTypeDoc, error) {
+func (e *Engine) resourceTypeDocs(ctx context.Context, org directory.OrganizationID, a Actor) ([]schema.ResourceTypeDoc, error) {
 	t, err := e.typesFor(ctx, a)
 	if err != nil {
 		return nil, err
 	}
 	var docs []schema.ResourceTypeDoc
-	for _, rt := range t.of {
+	for _, rt := range t.byKind {
 		docs = append(docs, schema.ResourceTypeDocument(rt, e.Base(org)))
 	}
 	return docs, nil
 }
 
-func (e *Engine) schemas(ctx context.Context, org directory.OrganizationID, a Actor) ([]schema.SchemaDoc, error) {
+func (e *Engine) schemaDocs(ctx context.Context, org directory.OrganizationID, a Actor) ([]schema.SchemaDoc, error) {
 	t, err := e.typesFor(ctx, a)
 	if err != nil {
 		return nil, err
 	}
 	var docs []schema.SchemaDoc
-	for _, rt := range t.of {
+	for _, rt := range t.byKind {
 		docs = append(docs, schema.SchemaDocument(rt.Core, e.Base(org)))
 		for _, extension := range rt.Extensions {
 			docs = append(docs, schema.SchemaDocument(extension.Schema, e.Base(org)))
@@ -185,15 +185,15 @@ type documentList[T any] struct {
 	Resources    []T      `json:"Resources"`
 }
 
-func listOf[T any](docs []T) documentList[T] {
+func newDocumentList[T any](docs []T) documentList[T] {
 	return documentList[T]{Schemas: []string{ListURN}, TotalResults: len(docs), StartIndex: 1, ItemsPerPage: len(docs), Resources: docs}
 }
 
-// document answers with a discovery document. Filters there are forbidden (RFC 7644 §4); paging, sorting and projections
+// discoveryResponse answers with a discovery document. Filters there are forbidden (RFC 7644 §4); paging, sorting and projections
 // are ignored.
-func document(q Query, doc any) (Response, error) {
+func discoveryResponse(q Query, doc any) (Response, error) {
 	if q.HasFilter {
-		return Response{}, &Fault{Status: statusForbidden, Detail: "discovery documents cannot be filtered (RFC 7644 §4)"}
+		return Response{}, &Error{Status: statusForbidden, Detail: "discovery documents cannot be filtered (RFC 7644 §4)"}
 	}
 	body, err := json.Marshal(doc)
 	return Response{Status: statusOK, Body: body}, err

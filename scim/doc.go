@@ -7,7 +7,7 @@
 // Engine begins a request, which carries the actor, its dialect and what the sync log will tell; it takes a view, which
 // knows the organization's schemas, and reads its input by them before it looks for a resource; then it either renders
 // from the view or compiles one command and renders from the command's result. Changes of members that are too large for
-// one command are staged before it. Whatever goes wrong comes back as an error that FaultOf turns into the answer of RFC
+// one command are staged before it. Whatever goes wrong comes back as an error that ToError turns into the answer of RFC
 // 7644 §3.12, and that the Recorder hears of.
 //
 // Only the creation of a user waits for no view: a node's own knowledge of the schemas is enough until a body names

@@ -18,36 +18,36 @@ import (
 )
 
 // Operations lists those of the API that the engine runs.
-func (e *Engine) Operations() []api.Bound {
-	return []api.Bound{api.Bind(api.Do.DryRunScim, e.DryRun), api.Bind(api.Do.ReplaySyncRow, e.Replay)}
+func (e *Engine) Operations() []api.Handler {
+	return []api.Handler{api.Bind(api.Do.DryRunScim, e.DryRun), api.Bind(api.Do.ReplaySyncRow, e.Replay)}
 }
 
 // DryRun returns what a request of the organization's identity provider would do now, by running the same code and rules.
 // Nothing is written, and no events or e-mails are sent. A request that would be refused is a result, not an error. Errors:
 // KindNotFound if there is no such organization, KindUnavailable.
-func (e *Engine) DryRun(ctx context.Context, at api.At, t api.ScimTrial) (api.ScimRehearsal, error) {
+func (e *Engine) DryRun(ctx context.Context, call api.Call, t api.ScimTrial) (api.ScimRehearsal, error) {
 	if e.Try == nil {
 		return api.ScimRehearsal{}, errors.New("scim: no dry runs without Try")
 	}
-	v, o, err := e.confirmed(ctx, at)
+	v, o, err := e.loadOrganization(ctx, call)
 	if err != nil {
 		return api.ScimRehearsal{}, err
 	}
-	actor, err := e.actorOf(o)
+	actor, err := e.newActor(o)
 	if err != nil {
 		return api.ScimRehearsal{}, err
 	}
-	stage := &dryRunLedger{try: e.Try, view: v, organization: o.Record().ID, staged: make(map[directory.ChangeID]staged)}
-	dry := Engine{e.Deps, e.workshop, true}
-	dry.Proposer, dry.Viewer, dry.Recorder, dry.Metrics = stage, stage, nil, nil
+	tempLedger := &dryRunLedger{try: e.Try, view: v, organization: o.Record().ID, staged: make(map[directory.ChangeID]stagedMembers)}
+	dry := Engine{e.Deps, e.sharedState, true}
+	dry.Proposer, dry.Viewer, dry.Recorder, dry.Metrics = tempLedger, tempLedger, nil, nil
 	response, err := dry.dispatch(ctx, actor, t)
-	out := api.ScimRehearsal{Effects: stage.effects}
+	out := api.ScimRehearsal{Effects: tempLedger.effects}
 	if err != nil {
-		fault := FaultOf(err)
-		if fault.Status >= statusInternal {
+		scimErr := ToError(err)
+		if scimErr.Status >= statusInternal {
 			return api.ScimRehearsal{}, err
 		}
-		out.Status, out.Body = fault.Status, fault.Body()
+		out.Status, out.Body = scimErr.Status, scimErr.Body()
 		return out, nil
 	}
 	out.Status = response.Status
@@ -61,13 +61,13 @@ func (e *Engine) DryRun(ctx context.Context, at api.At, t api.ScimTrial) (api.Sc
 	return out, nil
 }
 
-// confirmed returns a confirmed view and an organization in it. Errors: KindNotFound, KindUnavailable.
-func (e *Engine) confirmed(ctx context.Context, at api.At) (*state.View, *state.Organization, error) {
+// loadOrganization returns a confirmed view and an organization in it. Errors: KindNotFound, KindUnavailable.
+func (e *Engine) loadOrganization(ctx context.Context, call api.Call) (*state.View, *state.Organization, error) {
 	v, err := e.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, nil, err
 	}
-	o, ok := v.Organization(directory.OrganizationID(at.Organization))
+	o, ok := v.Organization(directory.OrganizationID(call.Organization))
 	if !ok {
 		return nil, nil, directory.Errorf(directory.KindNotFound, "", "there is no such organization")
 	}
@@ -88,26 +88,26 @@ func (e *Engine) dispatch(ctx context.Context, a Actor, t api.ScimTrial) (Respon
 			return Response{}, err
 		}
 	}
-	switch one := id != ""; {
+	switch hasID := id != ""; {
 	case t.Method == "POST" && path == bulkPath:
 		return e.Bulk(ctx, a, t.Body)
 	case t.Method == "POST" && id == searchPath:
 		return e.Search(ctx, a, kind, t.Body)
-	case t.Method == "GET" && !one:
+	case t.Method == "GET" && !hasID:
 		return e.List(ctx, a, kind, q)
 	case kind == kinds:
 	case t.Method == "GET":
 		return e.Get(ctx, a, kind, id, q, c)
-	case t.Method == "POST" && !one:
+	case t.Method == "POST" && !hasID:
 		return e.Create(ctx, a, kind, t.Body, q)
-	case t.Method == "PUT" && one:
+	case t.Method == "PUT" && hasID:
 		return e.Replace(ctx, a, kind, id, t.Body, q, c)
-	case t.Method == "PATCH" && one:
+	case t.Method == "PATCH" && hasID:
 		return e.Patch(ctx, a, kind, id, t.Body, q, c)
-	case t.Method == "DELETE" && one:
+	case t.Method == "DELETE" && hasID:
 		return e.Delete(ctx, a, kind, id, c)
 	}
-	return Response{}, &Fault{Status: statusMethodNotAllowed, Detail: schema.Quote(t.Method) + " is not possible on " + schema.Quote(t.Path)}
+	return Response{}, &Error{Status: statusMethodNotAllowed, Detail: schema.Quote(t.Method) + " is not possible on " + schema.Quote(t.Path)}
 }
 
 // bulkPath is the path of Bulk requests below the base URL.
@@ -116,25 +116,25 @@ const bulkPath = "Bulk"
 // Replay is the dry run of a request that the sync log tells of: what would it do now? A PATCH is replayed as it was
 // understood. Errors as of DryRun; KindNotFound without such a row, KindInvalid where the row is not of a request or does
 // not have all of it any more.
-func (e *Engine) Replay(ctx context.Context, at api.At, _ api.None) (api.ScimRehearsal, error) {
-	_, o, err := e.confirmed(ctx, at)
+func (e *Engine) Replay(ctx context.Context, call api.Call, _ api.None) (api.ScimRehearsal, error) {
+	_, o, err := e.loadOrganization(ctx, call)
 	if err != nil {
 		return api.ScimRehearsal{}, err
 	}
-	seq, ordinal, ok := directory.ParsePair(at.ID)
-	row, there := o.SyncRow(seq, ordinal)
-	if !ok || !there {
-		return api.ScimRehearsal{}, directory.Errorf(directory.KindNotFound, "", "there is no row %q in the sync log, or not any more", at.ID)
+	seq, ordinal, ok := directory.ParsePair(call.ID)
+	row, found := o.SyncRow(seq, ordinal)
+	if !ok || !found {
+		return api.ScimRehearsal{}, directory.Errorf(directory.KindNotFound, "", "there is no row %q in the sync log, or not any more", call.ID)
 	}
-	t, err := trialOf(row)
+	t, err := requestFromRow(row)
 	if err != nil {
 		return api.ScimRehearsal{}, err
 	}
-	return e.DryRun(ctx, at, t)
+	return e.DryRun(ctx, call, t)
 }
 
-// trialOf makes the request again that a row tells of.
-func trialOf(row *directory.SyncRow) (api.ScimTrial, error) {
+// requestFromRow makes the request again that a row tells of.
+func requestFromRow(row *directory.SyncRow) (api.ScimTrial, error) {
 	t := api.ScimTrial{Method: row.Method.String(), Body: []byte(row.Document)}
 	for kind := range kinds {
 		if kind.String() == row.Resource {
@@ -147,7 +147,7 @@ func trialOf(row *directory.SyncRow) (api.ScimTrial, error) {
 	complete := len(t.Body) > 0
 	switch row.Method {
 	case directory.SyncGet:
-		query := askedAgain(row.Operations)
+		query := queryStringFromLog(row.Operations)
 		t.Path, t.Body = t.Path+"?"+query, nil
 		complete = query != "" || row.ID != "" // of a question it keeps what chooses and orders; of none of that, nothing
 	case directory.SyncDelete:
@@ -182,12 +182,12 @@ type dryRunLedger struct {
 
 	mu      sync.Mutex // guards what follows
 	view    *state.View
-	staged  map[directory.ChangeID]staged
+	staged  map[directory.ChangeID]stagedMembers
 	effects []api.ScimEffect
 }
 
-// staged are the members of a large change, as they were sent.
-type staged struct{ add, remove []directory.ResourceID }
+// stagedMembers are the members of a large change, as they were sent.
+type stagedMembers struct{ add, remove []directory.ResourceID }
 
 // View implements state.Viewer.
 func (l *dryRunLedger) View(context.Context, state.Freshness) (*state.View, error) {
@@ -206,19 +206,19 @@ func (l *dryRunLedger) Propose(_ context.Context, c command.Command) (command.Re
 	}
 	if part, ok := c.Payload.(*command.StageMembers); ok {
 		change := l.staged[part.Change] // whose parts come in any order
-		change = staged{append(change.add, part.Add...), append(change.remove, part.Remove...)}
+		change = stagedMembers{append(change.add, part.Add...), append(change.remove, part.Remove...)}
 		slices.Sort(change.add)
 		slices.Sort(change.remove)
 		l.staged[part.Change] = change
 	} else if c.Note != nil {
-		l.effects = append(l.effects, l.effect(&c, result))
+		l.effects = append(l.effects, l.describeEffect(&c, result))
 	}
 	l.view = next
 	return result, nil
 }
 
-// effect tells what a command did to the view before it.
-func (l *dryRunLedger) effect(c *command.Command, result command.Result) api.ScimEffect {
+// describeEffect tells what a command did to the view before it.
+func (l *dryRunLedger) describeEffect(c *command.Command, result command.Result) api.ScimEffect {
 	effect := api.ScimEffect{
 		Method: c.Note.Method.String(), Changed: result.Changed, Attributes: c.Note.Changes, Operations: c.Note.Operations,
 		Resource: Users.String(),
@@ -230,50 +230,50 @@ func (l *dryRunLedger) effect(c *command.Command, result command.Result) api.Sci
 	case *command.ReplaceUser:
 		effect.ID, effect.Name = string(p.ID), p.UserName
 	case *command.DeleteUser:
-		effect.ID, effect.Name = string(p.ID), nameIn(o, Users, p.ID)
+		effect.ID, effect.Name = string(p.ID), lookupName(o, Users, p.ID)
 	case *command.CreateGroup:
 		effect.Resource, effect.ID, effect.Name = Groups.String(), string(p.ID), p.DisplayName
-		effect.Added = textsOf(slices.Concat(p.Members, l.staged[p.Staged].add))
+		effect.Added = idStrings(slices.Concat(p.Members, l.staged[p.Staged].add))
 	case *command.UpdateGroup:
-		effect.Resource, effect.ID, effect.Name = Groups.String(), string(p.ID), nameIn(o, Groups, p.ID)
+		effect.Resource, effect.ID, effect.Name = Groups.String(), string(p.ID), lookupName(o, Groups, p.ID)
 		if p.Fields != nil {
 			effect.Name = p.Fields.DisplayName
 		}
 		change := l.staged[p.Staged]
-		effect.Added = membersIn(o, p.ID, slices.Concat(p.Add, change.add), false)
-		effect.Removed = membersIn(o, p.ID, slices.Concat(p.Remove, change.remove), true)
+		effect.Added = filterByMembership(o, p.ID, slices.Concat(p.Add, change.add), false)
+		effect.Removed = filterByMembership(o, p.ID, slices.Concat(p.Remove, change.remove), true)
 	case *command.DeleteGroup:
-		effect.Resource, effect.ID, effect.Name = Groups.String(), string(p.ID), nameIn(o, Groups, p.ID)
+		effect.Resource, effect.ID, effect.Name = Groups.String(), string(p.ID), lookupName(o, Groups, p.ID)
 	}
 	return effect
 }
 
-func nameIn(o *state.Organization, kind Kind, id directory.ResourceID) string {
-	if r, ok := find(o, kind, string(id)); ok {
+func lookupName(o *state.Organization, kind Kind, id directory.ResourceID) string {
+	if r, ok := findRecord(o, kind, string(id)); ok {
 		return r.uniqueName()
 	}
 	return ""
 }
 
-// membersIn picks those of a list that are members of a group, or those that are not.
-func membersIn(o *state.Organization, group directory.ResourceID, ids []directory.ResourceID, are bool) []string {
+// filterByMembership picks those of a list that are members of a group, or those that are not.
+func filterByMembership(o *state.Organization, group directory.ResourceID, ids []directory.ResourceID, isMember bool) []string {
 	g, ok := o.Group(group)
 	if !ok {
 		return nil
 	}
-	var picked []directory.ResourceID
+	var matched []directory.ResourceID
 	for _, id := range ids {
-		if n, ok := o.Number(id); ok && o.IsMember(g.Number, n) == are {
-			picked = append(picked, id)
+		if n, ok := o.Number(id); ok && o.IsMember(g.Number, n) == isMember {
+			matched = append(matched, id)
 		}
 	}
-	return textsOf(picked)
+	return idStrings(matched)
 }
 
-func textsOf(ids []directory.ResourceID) []string {
-	texts := make([]string, len(ids))
+func idStrings(ids []directory.ResourceID) []string {
+	out := make([]string, len(ids))
 	for i, id := range ids {
-		texts[i] = string(id)
+		out[i] = string(id)
 	}
-	return texts
+	return out
 }

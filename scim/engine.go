@@ -30,23 +30,23 @@ type Deps struct {
 // Engine answers SCIM requests. It is safe for concurrent use.
 type Engine struct {
 	Deps
-	*workshop
-	dry bool // tries without effect, and tells effects in their order
+	*sharedState
+	isDryRun bool // tries without effect, and tells effects in their order
 }
 
-// workshop is what an engine shares with its dry runs.
-type workshop struct {
-	dialects map[directory.Profile]schema.Dialect
-	types    typeCache
-	writers  writerLocks
-	buffers  sync.Pool     // of *buffer
-	together chan struct{} // slots for the operations of all Bulk requests
+// sharedState is what an engine shares with its dry runs.
+type sharedState struct {
+	dialects  map[directory.Profile]schema.Dialect
+	types     typeCache
+	writers   writerLocks
+	buffers   sync.Pool     // of *buffer
+	bulkSlots chan struct{} // slots for the operations of all Bulk requests
 }
 
 // New makes an Engine.
 func New(deps Deps) *Engine {
-	return &Engine{Deps: deps, workshop: &workshop{
-		types: newTypeCache(), together: make(chan struct{}, maxTogether),
+	return &Engine{Deps: deps, sharedState: &sharedState{
+		types: newTypeCache(), bulkSlots: make(chan struct{}, maxConcurrentSteps),
 		dialects: map[directory.Profile]schema.Dialect{
 			directory.ProfileInterop: schema.Interop(),
 			directory.ProfileStrict:  schema.Strict(),

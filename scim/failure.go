@@ -8,14 +8,14 @@ import (
 	"domicile/scim/schema"
 )
 
-// fail tells the sync log of a request that was refused or went wrong. What says nothing about the request, and what
+// recordFailure tells the sync log of a request that was refused or went wrong. What says nothing about the request, and what
 // identity providers ask to find out, is left out.
-func (r *request) fail(err error) {
+func (r *request) recordFailure(err error) {
 	if r.Recorder == nil {
 		return
 	}
-	fault := FaultOf(err)
-	switch fault.Status {
+	scimErr := ToError(err)
+	switch scimErr.Status {
 	case statusUnauthorized, statusTooMany, statusUnavailable:
 		return
 	case statusNotFound:
@@ -23,57 +23,57 @@ func (r *request) fail(err error) {
 			return
 		}
 	}
-	r.Recorder.Add(r.Organization, r.failure(fault))
+	r.Recorder.Add(r.Organization, r.failureRow(scimErr))
 }
 
-// row is what the sync log tells of a request without a write.
-func (r *request) row() directory.SyncRow {
+// syncRow is what the sync log tells of a request without a write.
+func (r *request) syncRow() directory.SyncRow {
 	return directory.SyncRow{
 		At: r.now(), Actor: r.actorName(), Resource: r.kind.String(), ID: directory.ResourceID(r.id), Name: r.name, SyncNote: r.note,
 	}
 }
 
-// failure is the row of a fault. Nothing of it may hold the value of an attribute that is never shown.
-func (r *request) failure(fault *Fault) directory.SyncRow {
-	t := r.known
+// failureRow is the row of a fault. Nothing of it may hold the value of an attribute that is never shown.
+func (r *request) failureRow(scimErr *Error) directory.SyncRow {
+	t := r.lastTypes
 	if t == nil {
-		t = r.workshop.types.standard
+		t = r.sharedState.types.standard
 	}
-	row := r.row()
-	row.Status, row.ScimType, row.Detail = fault.Status, fault.ScimType, t.withoutSecret(fault.Detail)
-	if r.note.Method == directory.SyncGet && t.secret(r.note.Operations) {
+	row := r.syncRow()
+	row.Status, row.ScimType, row.Detail = scimErr.Status, scimErr.ScimType, t.redactDetail(scimErr.Detail)
+	if r.note.Method == directory.SyncGet && t.mentionsSecret(r.note.Operations) {
 		row.Operations = ""
 	}
 	row.Changes = nil // nothing changed
-	body := r.body.small()
+	body := r.body.decodeForLog()
 	if o, ok := body.(schema.Object); ok && row.Name == "" && r.kind < kinds {
-		row.Name, _ = get(o, nameOf(r.kind)).(string)
+		row.Name, _ = getMember(o, nameAttribute(r.kind)).(string)
 	}
-	if user, ok := r.leftActive(); ok {
+	if user, ok := r.userLeftActive(); ok {
 		row.ID, row.Name, row.Detail = user.ID, user.UserName, directory.NotDeactivated+row.Detail
 	}
-	row.Document = t.redacted(body)
+	row.Document = t.redactedJSON(body)
 	return row
 }
 
-// withoutSecret removes quoted values from a text that mentions a secret.
-func (t *types) withoutSecret(text string) string {
-	from, to := strings.IndexByte(text, '"'), strings.LastIndexByte(text, '"')
-	if from < 0 || to == from || !t.secret(text) {
+// redactDetail removes quoted values from a text that mentions a secret.
+func (t *resourceTypes) redactDetail(text string) string {
+	first, last := strings.IndexByte(text, '"'), strings.LastIndexByte(text, '"')
+	if first < 0 || last == first || !t.mentionsSecret(text) {
 		return text
 	}
-	return text[:from] + `"…"` + text[to+1:]
+	return text[:first] + `"…"` + text[last+1:]
 }
 
-// maxRedacted bounds what is looked at to keep the body of a failure; what is larger would not be kept either.
-const maxRedacted = 2 * directory.MaxSyncDocument
+// maxRedactBytes bounds what is looked at to keep the body of a failure; what is larger would not be kept either.
+const maxRedactBytes = 2 * directory.MaxSyncDocument
 
-// small returns the body as a JSON value, or nil if it is none or too large to be kept.
-func (c content) small() any {
+// decodeForLog returns the body as a JSON value, or nil if it is none or too large to be kept.
+func (c requestBody) decodeForLog() any {
 	if c.decoded {
 		return c.value
 	}
-	if len(c.raw) == 0 || len(c.raw) > maxRedacted {
+	if len(c.raw) == 0 || len(c.raw) > maxRedactBytes {
 		return nil
 	}
 	v, err := schema.DecodeJSON(c.raw)
@@ -83,8 +83,8 @@ func (c content) small() any {
 	return v
 }
 
-// redacted returns a body for the sync log: JSON without the values of attributes that are never shown, or nothing.
-func (t *types) redacted(v any) string {
+// redactedJSON returns a body for the sync log: JSON without the values of attributes that are never shown, or nothing.
+func (t *resourceTypes) redactedJSON(v any) string {
 	if v == nil {
 		return ""
 	}
@@ -95,19 +95,19 @@ func (t *types) redacted(v any) string {
 	return string(text)
 }
 
-// redaction stands where a secret was.
-const redaction = "(not kept)"
+// redactedValue stands where a secret was.
+const redactedValue = "(not kept)"
 
 // redact returns a JSON value in which the values of secrets are replaced: under their names in any form, as the value of a
 // PATCH operation on them, and in JSON within a text.
-func (t *types) redact(v any) any {
+func (t *resourceTypes) redact(v any) any {
 	switch v := v.(type) {
 	case schema.Object:
-		path, _ := get(v, "path").(string)
+		path, _ := getMember(v, "path").(string)
 		out := make(schema.Object, len(v))
 		for key, value := range v {
-			if t.secret(key) || strings.EqualFold(key, "value") && t.secret(path) {
-				out[key] = redaction
+			if t.mentionsSecret(key) || strings.EqualFold(key, "value") && t.mentionsSecret(path) {
+				out[key] = redactedValue
 			} else {
 				out[key] = t.redact(value)
 			}
@@ -120,18 +120,18 @@ func (t *types) redact(v any) any {
 		}
 		return list
 	case string:
-		if strings.ContainsAny(v, `{["`) && t.secret(v) {
-			return redaction
+		if strings.ContainsAny(v, `{["`) && t.mentionsSecret(v) {
+			return redactedValue
 		}
 	}
 	return v
 }
 
-// Refused notes that HTTP itself refused a request of an actor before it came to an operation, and returns the error back.
+// RecordRejection notes that HTTP itself refused a request of an actor before it came to an operation, and returns the error back.
 // path is what follows the base URL, such as /Users/1.
-func (e *Engine) Refused(a Actor, method, path string, err error) error {
-	m, known := directory.ParseSyncMethod(method)
-	if !known {
+func (e *Engine) RecordRejection(a Actor, method, path string, err error) error {
+	m, ok := directory.ParseSyncMethod(method)
+	if !ok {
 		m = directory.SyncGet // HEAD
 	}
 	kind, id, pathErr := splitPath(path)
@@ -141,9 +141,9 @@ func (e *Engine) Refused(a Actor, method, path string, err error) error {
 	if id == searchPath {
 		m, id = directory.SyncGet, ""
 	}
-	r := e.begin(a, m, "", kind)
+	r := e.newRequest(a, m, "", kind)
 	r.id = id
-	r.tell(&Response{}, err)
+	r.recordOutcome(&Response{}, err)
 	return err
 }
 

@@ -36,8 +36,8 @@ const (
 	statusUnavailable        = 503
 )
 
-// Fault is an error as a SCIM client sees it (RFC 7644 §3.12). It is an error itself, for what only this service refuses.
-type Fault struct {
+// Error is an error as a SCIM client sees it (RFC 7644 §3.12). It is an error itself, for what only this service refuses.
+type Error struct {
 	Status     int
 	ScimType   string // a word of RFC 7644 Table 9, empty for none
 	Detail     string // written for an administrator of the identity provider who sees nothing else
@@ -46,12 +46,12 @@ type Fault struct {
 }
 
 // Error returns status and detail.
-func (f *Fault) Error() string { return strconv.Itoa(f.Status) + ": " + f.Detail }
+func (f *Error) Error() string { return strconv.Itoa(f.Status) + ": " + f.Detail }
 
 // Body returns the JSON of the fault.
-func (f *Fault) Body() []byte { return f.append(make([]byte, 0, 160+len(f.Detail))) }
+func (f *Error) Body() []byte { return f.appendJSON(make([]byte, 0, 160+len(f.Detail))) }
 
-func (f *Fault) append(out []byte) []byte {
+func (f *Error) appendJSON(out []byte) []byte {
 	out = append(out, `{"schemas":["`+ErrorURN+`"],"status":"`...)
 	out = strconv.AppendInt(out, int64(f.Status), 10)
 	out = append(out, '"')
@@ -64,14 +64,14 @@ func (f *Fault) append(out []byte) []byte {
 	return append(out, '}')
 }
 
-// shape is how one kind of ledger error looks in SCIM.
-type shape struct {
+// errorMapping is how one kind of ledger error looks in SCIM.
+type errorMapping struct {
 	status   int
 	scimType string
 }
 
 // A stale version that reaches this table lost to other writers again and again: it is passing, not the client's fault.
-var shapes = map[directory.Kind]shape{
+var errorMappings = map[directory.Kind]errorMapping{
 	directory.KindInvalid:         {statusBadRequest, schema.InvalidValue},
 	directory.KindNotFound:        {statusNotFound, ""},
 	directory.KindConflict:        {statusConflict, schema.Uniqueness},
@@ -90,51 +90,51 @@ const (
 	challenge      = `Bearer realm="SCIM"`
 )
 
-// FaultOf turns any error of the engine into the answer. What it does not know becomes a 500 that says nothing; the
+// ToError turns any error of the engine into the answer. What it does not know becomes a 500 that says nothing; the
 // caller logs err.
-func FaultOf(err error) *Fault {
-	if fault, ok := errors.AsType[*Fault](err); ok {
-		return fault
+func ToError(err error) *Error {
+	if scimErr, ok := errors.AsType[*Error](err); ok {
+		return scimErr
 	}
-	if bad, ok := errors.AsType[*schema.Error](err); ok {
-		return &Fault{Status: statusBadRequest, ScimType: bad.ScimType, Detail: bad.Detail}
+	if schemaErr, ok := errors.AsType[*schema.Error](err); ok {
+		return &Error{Status: statusBadRequest, ScimType: schemaErr.ScimType, Detail: schemaErr.Detail}
 	}
-	if over, ok := errors.AsType[*patch.LimitError](err); ok {
-		return &Fault{Status: statusTooLarge, Detail: over.Error()}
+	if limitErr, ok := errors.AsType[*patch.LimitError](err); ok {
+		return &Error{Status: statusTooLarge, Detail: limitErr.Error()}
 	}
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
-		return &Fault{Status: statusUnavailable, Detail: busyDetail, RetryAfter: 1}
+		return &Error{Status: statusUnavailable, Detail: busyDetail, RetryAfter: 1}
 	}
-	refusal, ok := errors.AsType[*directory.Error](err)
+	ledgerErr, ok := errors.AsType[*directory.Error](err)
 	if !ok {
-		return &Fault{Status: statusInternal, Detail: internalDetail}
+		return &Error{Status: statusInternal, Detail: internalDetail}
 	}
-	return faultOfLedger(refusal)
+	return fromLedgerError(ledgerErr)
 }
 
-func faultOfLedger(refusal *directory.Error) *Fault {
-	as, known := shapes[refusal.Kind]
-	if !known {
-		return &Fault{Status: statusInternal, Detail: internalDetail}
+func fromLedgerError(ledgerErr *directory.Error) *Error {
+	mapping, ok := errorMappings[ledgerErr.Kind]
+	if !ok {
+		return &Error{Status: statusInternal, Detail: internalDetail}
 	}
-	fault := &Fault{Status: as.status, ScimType: as.scimType, Detail: refusal.Detail}
-	switch as.status {
+	scimErr := &Error{Status: mapping.status, ScimType: mapping.scimType, Detail: ledgerErr.Detail}
+	switch mapping.status {
 	case statusUnavailable:
-		fault.Detail, fault.RetryAfter = busyDetail, wholeSeconds(refusal.RetryAfter)
+		scimErr.Detail, scimErr.RetryAfter = busyDetail, ceilSeconds(ledgerErr.RetryAfter)
 	case statusUnauthorized:
-		fault.Challenge = challenge
+		scimErr.Challenge = challenge
 	}
-	return fault
+	return scimErr
 }
 
-// wholeSeconds rounds up, and is never 0: clients read only positive integers.
-func wholeSeconds(d time.Duration) int { return max(1, int(math.Ceil(d.Seconds()))) }
+// ceilSeconds rounds up, and is never 0: clients read only positive integers.
+func ceilSeconds(d time.Duration) int { return max(1, int(math.Ceil(d.Seconds()))) }
 
 // notFound is the 404 of a resource that is not there, or not for this actor to see.
 func notFound(kind Kind, id string) error {
-	return &Fault{Status: statusNotFound, Detail: kind.String() + " " + schema.Quote(id) + " does not exist"}
+	return &Error{Status: statusNotFound, Detail: kind.String() + " " + schema.Quote(id) + " does not exist"}
 }
 
 func badRequest(scimType, format string, args ...any) error {
-	return schema.Fail(scimType, "", format, args...)
+	return schema.NewError(scimType, "", format, args...)
 }

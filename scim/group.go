@@ -13,14 +13,14 @@ import (
 	"domicile/scim/schema"
 )
 
-// maxShown is how many members a group may have for a PATCH to be answered with the whole group (RFC 7644 §3.5.2 allows
+// maxMembersInResponse is how many members a group may have for a PATCH to be answered with the whole group (RFC 7644 §3.5.2 allows
 // both): clients time out on large ones, and know what they sent.
-const maxShown = 200
+const maxMembersInResponse = 200
 
-// maxUnknown is how many unknown members a refusal names.
-const maxUnknown = 10
+// maxUnknownListed is how many unknown members a refusal names.
+const maxUnknownListed = 10
 
-func (t *types) groupFields(o schema.Object) (command.GroupFields, error) {
+func (t *resourceTypes) groupFields(o schema.Object) (command.GroupFields, error) {
 	document, err := t.encode(Groups, o)
 	if err != nil {
 		return command.GroupFields{}, err
@@ -37,26 +37,26 @@ func (t *types) groupFields(o schema.Object) (command.GroupFields, error) {
 // findMembers finds the members that a client names, in creation order. Those that do not exist, or of which it may not
 // know, are passed over where the request names others, here or (others) elsewhere: one id that is out of date must not cost
 // them their membership.
-func (r *request) findMembers(o *state.Organization, members []schema.Member, others bool) ([]record, error) {
+func (r *request) findMembers(o *state.Organization, members []schema.Member, hasOtherMembers bool) ([]record, error) {
 	found := make([]record, 0, len(members))
 	var unknown []string // a few more than a refusal names
 	for _, m := range members {
 		if r, ok := findMember(o, m); ok {
 			found = append(found, r)
-		} else if len(unknown) <= maxUnknown {
+		} else if len(unknown) <= maxUnknownListed {
 			unknown = append(unknown, schema.Quote(m.ID))
 		}
 	}
 	for _, id := range unknown {
-		if !others && len(found) == 0 || !r.tolerate(schema.UnknownMember, "members[value eq "+id+"]") {
-			return nil, unknownMembers(unknown)
+		if !hasOtherMembers && len(found) == 0 || !r.tolerate(schema.UnknownMember, "members[value eq "+id+"]") {
+			return nil, unknownMembersError(unknown)
 		}
 	}
 	slices.SortFunc(found, func(a, b record) int { return cmp.Compare(a.number, b.number) })
 	return found, nil
 }
 
-func idsOf(members []record) []directory.ResourceID {
+func recordIDs(members []record) []directory.ResourceID {
 	ids := make([]directory.ResourceID, len(members))
 	for i := range members {
 		ids[i] = members[i].id
@@ -64,20 +64,20 @@ func idsOf(members []record) []directory.ResourceID {
 	return ids
 }
 
-func unknownMembers(quoted []string) error {
+func unknownMembersError(quoted []string) error {
 	more := ""
-	if len(quoted) > maxUnknown {
-		quoted, more = quoted[:maxUnknown], ", …"
+	if len(quoted) > maxUnknownListed {
+		quoted, more = quoted[:maxUnknownListed], ", …"
 	}
-	return schema.Fail(schema.InvalidValue, "members", "members: there is no user or group with the id %s%s",
+	return schema.NewError(schema.InvalidValue, "members", "members: there is no user or group with the id %s%s",
 		strings.Join(quoted, ", "), more)
 }
 
-// lostMember asks for another try where a member went away after the view: on a fresh one it is passed over.
-func lostMember(err error) error {
-	refusal, ok := errors.AsType[*directory.Error](err)
-	if ok && refusal.Kind == directory.KindInvalid && refusal.Field == "members" {
-		return directory.Errorf(directory.KindStale, "", "%s", refusal.Detail)
+// retryIfMemberDeleted asks for another try where a member went away after the view: on a fresh one it is passed over.
+func retryIfMemberDeleted(err error) error {
+	ledgerErr, ok := errors.AsType[*directory.Error](err)
+	if ok && ledgerErr.Kind == directory.KindInvalid && ledgerErr.Field == "members" {
+		return directory.Errorf(directory.KindStale, "", "%s", ledgerErr.Detail)
 	}
 	return err
 }
@@ -92,11 +92,11 @@ func (r *request) createGroup(ctx context.Context, id directory.ResourceID, q *Q
 }
 
 func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q *Query) (Response, error) {
-	v, err := r.look(ctx, state.Confirmed())
+	v, err := r.loadView(ctx, state.Confirmed())
 	if err != nil {
 		return Response{}, err
 	}
-	o, quirks, err := r.body.resource(v.types.of[Groups], r.dialect)
+	o, quirks, err := r.body.parseResource(v.types.byKind[Groups], r.dialect)
 	r.quirks = quirks
 	if err != nil {
 		return Response{}, err
@@ -111,27 +111,27 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 		return Response{}, err
 	}
 	var result command.Result
-	if err = v.nameFree(&fields, "", len(members)); err == nil {
-		result, err = r.withMembers(ctx, idsOf(members), nil, func(add, _ []directory.ResourceID, staged directory.ChangeID) (command.Result, error) {
+	if err = v.checkGroupName(&fields, "", len(members)); err == nil {
+		result, err = r.proposeWithMembers(ctx, recordIDs(members), nil, func(add, _ []directory.ResourceID, staged directory.ChangeID) (command.Result, error) {
 			return r.propose(ctx, &command.CreateGroup{
 				ID: id, Source: directory.SourceSCIM, GroupFields: fields, Members: add, Staged: staged,
 			})
 		})
 	}
 	if err != nil {
-		return Response{}, lostMember(taken(v.Organization, Groups, "displayName", fields.DisplayName, err))
+		return Response{}, retryIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName", fields.DisplayName, err))
 	}
-	made := record{kind: Groups, source: directory.SourceSCIM, id: id, links: members}.written(fields.Attributes, result)
-	return r.show(&v, &made, v.types.shows(q), statusCreated)
+	created := record{kind: Groups, source: directory.SourceSCIM, id: id, links: members}.afterWrite(fields.Attributes, result)
+	return r.resourceResponse(&v, &created, v.types.compileSelection(q), statusCreated)
 }
 
-// nameFree refuses a taken name before members are staged for nothing; the ledger decides.
-func (v *view) nameFree(fields *command.GroupFields, id directory.ResourceID, members int) error {
-	if !isLarge(members) {
+// checkGroupName refuses a taken name before members are staged for nothing; the ledger decides.
+func (v *view) checkGroupName(fields *command.GroupFields, id directory.ResourceID, members int) error {
+	if !needsStaging(members) {
 		return nil
 	}
-	for holder := range v.GroupsByName(fields.DisplayNameKey) {
-		if holder.ID != id && !holder.ToldApart(fields.ExternalID) {
+	for existing := range v.GroupsByName(fields.DisplayNameKey) {
+		if existing.ID != id && !existing.HasDifferentExternalID(fields.ExternalID) {
 			return directory.Errorf(directory.KindConflict, "displayName", "displayName is taken")
 		}
 	}
@@ -139,7 +139,7 @@ func (v *view) nameFree(fields *command.GroupFields, id directory.ResourceID, me
 }
 
 // replaceGroup is PUT: fields and members become what the body says. Members that this service may not see stay.
-func (r *request) replaceGroup(ctx context.Context, v *view, current record, o schema.Object, s shown) (Response, error) {
+func (r *request) replaceGroup(ctx context.Context, v *view, current record, o schema.Object, s selection) (Response, error) {
 	members, err := r.findMembers(v.Organization, schema.Members(o), false)
 	if err != nil {
 		return Response{}, err
@@ -150,29 +150,29 @@ func (r *request) replaceGroup(ctx context.Context, v *view, current record, o s
 	}
 	update := command.UpdateGroup{ID: current.id, ExpectVersion: current.version}
 	r.note.Changes = nil
-	if fields.Attributes != current.text() {
+	if fields.Attributes != current.storedJSON() {
 		update.Fields = &fields
-		if r.note.Changes, err = changes(v.types.of[Groups], current, o); err != nil {
+		if r.note.Changes, err = changedAttributes(v.types.byKind[Groups], current, o); err != nil {
 			return Response{}, err
 		}
 	}
-	v.replaceMembers(current, members, &update)
+	v.diffMembers(current, members, &update)
 	result, changed, err := r.updateGroup(ctx, v, update)
 	if err != nil {
 		return Response{}, err
 	}
 	current.links = members
 	if changed {
-		current = current.written(fields.Attributes, result)
+		current = current.afterWrite(fields.Attributes, result)
 	}
-	response, err := r.show(v, &current, s, statusOK)
+	response, err := r.resourceResponse(v, &current, s, statusOK)
 	response.NoOp = !changed
 	return response, err
 }
 
-// replaceMembers turns "these are the members" into what to add and what to remove. It depends on the view, so the update
+// diffMembers turns "these are the members" into what to add and what to remove. It depends on the view, so the update
 // must expect the view's version.
-func (v *view) replaceMembers(current record, members []record, update *command.UpdateGroup) {
+func (v *view) diffMembers(current record, members []record, update *command.UpdateGroup) {
 	want := make(map[directory.Number]bool, len(members))
 	for _, m := range members {
 		want[m.number] = true
@@ -195,26 +195,26 @@ func (r *request) updateGroup(ctx context.Context, v *view, u command.UpdateGrou
 		return command.Result{}, false, nil
 	}
 	if slices.Contains(u.Add, u.ID) {
-		return command.Result{}, false, schema.Fail(schema.InvalidValue, "members", "members: a group cannot be its own member")
+		return command.Result{}, false, schema.NewError(schema.InvalidValue, "members", "members: a group cannot be its own member")
 	}
 	name := ""
 	if u.Fields != nil {
 		name = u.Fields.DisplayName
-		err = v.nameFree(u.Fields, u.ID, n)
+		err = v.checkGroupName(u.Fields, u.ID, n)
 	}
 	if n > 0 {
 		u.Mode = command.MembersDelta
 		r.note.Changes = append(r.note.Changes, "members")
 	}
 	if err == nil {
-		result, err = r.withMembers(ctx, u.Add, u.Remove, func(add, remove []directory.ResourceID, staged directory.ChangeID) (command.Result, error) {
+		result, err = r.proposeWithMembers(ctx, u.Add, u.Remove, func(add, remove []directory.ResourceID, staged directory.ChangeID) (command.Result, error) {
 			update := u
 			update.Add, update.Remove, update.Staged = add, remove, staged
 			return r.propose(ctx, &update)
 		})
 	}
 	if err != nil {
-		return result, false, lostMember(taken(v.Organization, Groups, "displayName", name, err))
+		return result, false, retryIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName", name, err))
 	}
 	return result, true, nil
 }

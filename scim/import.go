@@ -13,11 +13,11 @@ import (
 // ReadUser reads a user of another service as the body of a POST, by the organization's schemas. leftOut names the attributes that none of
 // them has. Errors: KindInvalid.
 func (e *Engine) ReadUser(o *state.Organization, resource []byte) (fields command.UserFields, leftOut []string, err error) {
-	t, user, leftOut, err := e.readImported(o, Users, resource)
+	t, user, leftOut, err := e.parseImported(o, Users, resource)
 	if err != nil {
 		return fields, nil, err
 	}
-	if _, said := schema.Active(user); !said {
+	if _, ok := schema.Active(user); !ok {
 		user["active"] = true
 	}
 	fields, err = t.userFields(user)
@@ -26,7 +26,7 @@ func (e *Engine) ReadUser(o *state.Organization, resource []byte) (fields comman
 
 // ReadGroup is ReadUser for a group, without its members.
 func (e *Engine) ReadGroup(o *state.Organization, resource []byte) (fields command.GroupFields, leftOut []string, err error) {
-	t, group, leftOut, err := e.readImported(o, Groups, resource)
+	t, group, leftOut, err := e.parseImported(o, Groups, resource)
 	if err != nil {
 		return fields, nil, err
 	}
@@ -34,20 +34,20 @@ func (e *Engine) ReadGroup(o *state.Organization, resource []byte) (fields comma
 	return fields, leftOut, err
 }
 
-func (e *Engine) readImported(o *state.Organization, kind Kind, resource []byte) (t *types, read schema.Object, leftOut []string, err error) {
+func (e *Engine) parseImported(o *state.Organization, kind Kind, resource []byte) (t *resourceTypes, parsed schema.Object, leftOut []string, err error) {
 	if t, err = e.types.get(o); err != nil {
 		return nil, nil, nil, err
 	}
-	read, quirks, err := content{raw: resource}.resource(t.of[kind], schema.Interop())
+	parsed, quirks, err := requestBody{raw: resource}.parseResource(t.byKind[kind], schema.Interop())
 	if err != nil {
-		return nil, nil, nil, directory.Errorf(directory.KindInvalid, "resource", "%s", FaultOf(err).Detail)
+		return nil, nil, nil, directory.Errorf(directory.KindInvalid, "resource", "%s", ToError(err).Detail)
 	}
 	for _, quirk := range quirks {
-		if quirk.LeavesOut() {
-			leftOut = appendNew(leftOut, quirk.Path)
+		if quirk.IsOmission() {
+			leftOut = appendUnique(leftOut, quirk.Path)
 		}
 	}
-	return t, read, leftOut, nil
+	return t, parsed, leftOut, nil
 }
 
 // OrganizationAt finds whose identity provider calls at the base path of the service that it had before: the token tells, so that all
@@ -57,7 +57,7 @@ func (e *Engine) OrganizationAt(ctx context.Context, path, authorization string)
 	if err != nil {
 		return "", false
 	}
-	bearer, _ := bearerOf(authorization)
+	bearer, _ := parseBearer(authorization)
 	token, ok := view.TokenByHash(seal.HashToken(bearer))
 	if !ok {
 		return "", false

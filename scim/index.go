@@ -10,53 +10,53 @@ import (
 
 // index is one way to find resources without looking at all of them: all that satisfy path op value, and no others.
 type index struct {
-	path string // canonical, as filter.Compare spells it
-	op   filter.Op
-	seek func(o *state.Organization, value string) iter.Seq[record]
+	path   string // canonical, as filter.Compare spells it
+	op     filter.Op
+	lookup func(o *state.Organization, value string) iter.Seq[record]
 }
 
 // indexes are what each kind can be found by, the most selective first. Hidden records never come out of them.
 var indexes = [kinds][]index{
 	Users: {
-		{"id", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] { return byID(o, Users, v) }},
+		{"id", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] { return lookupByID(o, Users, v) }},
 		{"userName", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
 			u, ok := o.UserByName(directory.Fold(v))
-			return records(one(u, ok), userRecord)
+			return visibleRecords(optionalSeq(u, ok), userRecord)
 		}},
 		{"externalId", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
-			return records(o.UsersByExternalID(v), userRecord)
+			return visibleRecords(o.UsersByExternalID(v), userRecord)
 		}},
 		{"emails.value", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
-			return records(o.UsersByEmail(directory.Fold(v)), userRecord)
+			return visibleRecords(o.UsersByEmail(directory.Fold(v)), userRecord)
 		}},
-		{"groups.value", filter.Eq, membersBelow},
+		{"groups.value", filter.Eq, transitiveMembers},
 		{"userName", filter.Sw, func(o *state.Organization, v string) iter.Seq[record] {
-			return records(o.UsersByNamePrefix(directory.Fold(v)), userRecord)
+			return visibleRecords(o.UsersByNamePrefix(directory.Fold(v)), userRecord)
 		}},
 	},
 	Groups: {
-		{"id", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] { return byID(o, Groups, v) }},
+		{"id", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] { return lookupByID(o, Groups, v) }},
 		{"displayName", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
-			return records(o.GroupsByName(directory.Fold(v)), groupRecord)
+			return visibleRecords(o.GroupsByName(directory.Fold(v)), groupRecord)
 		}},
 		{"externalId", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
-			return records(o.GroupsByExternalID(v), groupRecord)
+			return visibleRecords(o.GroupsByExternalID(v), groupRecord)
 		}},
 		{"members.value", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
-			member, ok := findAny(o, directory.ResourceID(v))
+			member, ok := findUserOrGroup(o, directory.ResourceID(v))
 			if !ok {
 				return func(func(record) bool) {}
 			}
-			return linked(o, o.GroupsOf(member.number), numberedGroup)
+			return resolveNumbers(o, o.GroupsOf(member.number), findGroupByNumber)
 		}},
 		{"displayName", filter.Sw, func(o *state.Organization, v string) iter.Seq[record] {
-			return records(o.GroupsByNamePrefix(directory.Fold(v)), groupRecord)
+			return visibleRecords(o.GroupsByNamePrefix(directory.Fold(v)), groupRecord)
 		}},
 	},
 }
 
-// indexed names the attributes of a kind that have an index, for the text of refusals.
-var indexed = [kinds]string{
+// indexedAttributes names the attributes of a kind that have an index, for the text of refusals.
+var indexedAttributes = [kinds]string{
 	Users:  "id, userName, externalId, emails.value, groups.value",
 	Groups: "id, displayName, externalId, members.value",
 }
@@ -71,7 +71,7 @@ func indexFor(kind Kind, path string, op filter.Op, value string) (x *index, ran
 	return nil, -1
 }
 
-func one[T any](item T, ok bool) iter.Seq[T] {
+func optionalSeq[T any](item T, ok bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		if ok {
 			yield(item)
@@ -79,22 +79,22 @@ func one[T any](item T, ok bool) iter.Seq[T] {
 	}
 }
 
-func byID(o *state.Organization, kind Kind, id string) iter.Seq[record] {
-	r, ok := find(o, kind, id)
-	return one(r, ok)
+func lookupByID(o *state.Organization, kind Kind, id string) iter.Seq[record] {
+	r, ok := findRecord(o, kind, id)
+	return optionalSeq(r, ok)
 }
 
-// membersBelow iterates over the users in a group, directly or through groups in it.
-func membersBelow(o *state.Organization, id string) iter.Seq[record] {
+// transitiveMembers iterates over the users in a group, directly or through groups in it.
+func transitiveMembers(o *state.Organization, id string) iter.Seq[record] {
 	return func(yield func(record) bool) {
-		top, ok := find(o, Groups, id)
+		top, ok := findRecord(o, Groups, id)
 		if !ok {
 			return
 		}
 		queue := []directory.Number{top.number}
 		seen := map[directory.Number]bool{top.number: true}
 		for i := 0; i < len(queue) && i < maxIndirect; i++ {
-			for r := range linked(o, o.MembersOf(queue[i]), numbered) {
+			for r := range resolveNumbers(o, o.MembersOf(queue[i]), findByNumber) {
 				if seen[r.number] {
 					continue
 				}

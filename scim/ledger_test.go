@@ -19,8 +19,8 @@ var regions = []directory.Region{
 	{ID: "eu", Name: "European Union", URL: "https://eu.example.com", LoginURL: "https://eu.example.com/login"},
 }
 
-// world is an engine over a ledger, with one organization and its actor.
-type world struct {
+// testEnv is an engine over a ledger, with one organization and its actor.
+type testEnv struct {
 	*scim.Engine
 	ledger *fsmtest.Ledger
 	org    directory.OrganizationID
@@ -28,70 +28,70 @@ type world struct {
 	actor  scim.Actor
 }
 
-func newWorld(t testing.TB) *world {
+func newTestEnv(t testing.TB) *testEnv {
 	t.Helper()
-	w := &world{ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)}
+	w := &testEnv{ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)}
 	w.Engine = scim.New(scim.Deps{
 		Proposer: w.ledger, Viewer: w.ledger, Try: fsm.DryRun, Region: regions[0], Regions: regions,
 		Cursors: seal.GenerateKeyring().Box("scim cursor", "us", "test"), NewID: seal.NewID, Now: w.ledger.Now,
 	})
-	w.org, w.token = w.organization(t, directory.ProfileInterop)
+	w.org, w.token = w.createOrganization(t, directory.ProfileInterop)
 	var err error
-	w.actor, err = w.Authenticate(t.Context(), w.org, bearer(w.token))
+	w.actor, err = w.Authenticate(t.Context(), w.org, bearerCaller(w.token))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return w
 }
 
-// organization makes an organization and a token of it.
-func (w *world) organization(t testing.TB, profile directory.Profile) (directory.OrganizationID, string) {
+// createOrganization makes an organization and a token of it.
+func (w *testEnv) createOrganization(t testing.TB, profile directory.Profile) (directory.OrganizationID, string) {
 	t.Helper()
-	return w.organizationWith(t, func(f *command.OrganizationFields) { f.Profile = profile })
+	return w.createOrganizationWith(t, func(f *command.OrganizationFields) { f.Profile = profile })
 }
 
-// organizationWith is organization with other fields.
-func (w *world) organizationWith(t testing.TB, change func(*command.OrganizationFields)) (directory.OrganizationID, string) {
+// createOrganizationWith is organization with other fields.
+func (w *testEnv) createOrganizationWith(t testing.TB, change func(*command.OrganizationFields)) (directory.OrganizationID, string) {
 	t.Helper()
 	org := directory.OrganizationID(seal.NewID())
 	fields := command.OrganizationFields{Slug: "o-" + string(org[:8]), Name: "Organization", SCIM: directory.SCIMActive}
 	change(&fields)
-	w.ledger.Must(org, &command.CreateOrganization{OrganizationFields: fields})
+	w.ledger.MustApply(org, &command.CreateOrganization{OrganizationFields: fields})
 	secret, hash := seal.MintToken("dom_us_")
-	w.ledger.Must(org, &command.CreateToken{Tokens: []command.NewToken{{
+	w.ledger.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
 		ID: directory.TokenID(seal.NewID()), Hash: directory.Hash(hash), Name: "test", Hint: "test",
 	}}})
 	return org, secret.Reveal()
 }
 
-func bearer(token string) scim.Caller { return scim.Caller{Authorization: "Bearer " + token} }
+func bearerCaller(token string) scim.Caller { return scim.Caller{Authorization: "Bearer " + token} }
 
-// organizationNow returns the organization as it is now.
-func (w *world) organizationNow() *state.Organization {
+// currentOrganization returns the organization as it is now.
+func (w *testEnv) currentOrganization() *state.Organization {
 	o, _ := w.ledger.FSM.View().Organization(w.org)
 	return o
 }
 
-// hide adds a user whom the identity provider did not bring.
-func (w *world) hide(t testing.TB, source directory.Source, userName string) directory.ResourceID {
+// createHiddenUser adds a user whom the identity provider did not bring.
+func (w *testEnv) createHiddenUser(t testing.TB, source directory.Source, userName string) directory.ResourceID {
 	t.Helper()
 	id := directory.ResourceID(seal.NewID())
-	w.ledger.Must(w.org, &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
+	w.ledger.MustApply(w.org, &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
 		Active: true, UserName: userName, UserNameKey: directory.Fold(userName),
 		Attributes: `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"` + userName + `","active":true}`,
 	}})
 	return id
 }
 
-// accept has somebody who was invited set up how to sign in.
-func (w *world) accept(address string) {
-	w.ledger.Must(w.org, &command.PutPasskey{Email: address, Handle: address, Passkey: directory.Passkey{ID: address, PublicKey: "key"}})
+// acceptInvitation has somebody who was invited set up how to sign in.
+func (w *testEnv) acceptInvitation(address string) {
+	w.ledger.MustApply(w.org, &command.PutPasskey{Email: address, Handle: address, Passkey: directory.Passkey{ID: address, PublicKey: "key"}})
 }
 
-// members returns the ids of a group's members, sorted.
-func (w *world) members(t testing.TB, group string) []string {
+// memberIDs returns the ids of a group's members, sorted.
+func (w *testEnv) memberIDs(t testing.TB, group string) []string {
 	t.Helper()
-	o := w.organizationNow()
+	o := w.currentOrganization()
 	g, ok := o.Group(directory.ResourceID(group))
 	if !ok {
 		t.Fatalf("there is no group %s", group)
@@ -111,7 +111,7 @@ const (
 )
 
 // create posts a body and returns the new id.
-func (w *world) create(t testing.TB, kind scim.Kind, body string) string {
+func (w *testEnv) create(t testing.TB, kind scim.Kind, body string) string {
 	t.Helper()
 	r, err := w.Create(context.Background(), w.actor, kind, []byte(body), scim.Query{})
 	if err != nil {
@@ -122,7 +122,7 @@ func (w *world) create(t testing.TB, kind scim.Kind, body string) string {
 }
 
 // patch sends operations, separated by commas, and returns the answer.
-func (w *world) patch(t testing.TB, kind scim.Kind, id, operations string) scim.Response {
+func (w *testEnv) patch(t testing.TB, kind scim.Kind, id, operations string) scim.Response {
 	t.Helper()
 	r, err := w.tryPatch(kind, id, operations, scim.Conditions{})
 	if err != nil {
@@ -131,7 +131,7 @@ func (w *world) patch(t testing.TB, kind scim.Kind, id, operations string) scim.
 	return r
 }
 
-func (w *world) tryPatch(kind scim.Kind, id, operations string, c scim.Conditions) (scim.Response, error) {
+func (w *testEnv) tryPatch(kind scim.Kind, id, operations string, c scim.Conditions) (scim.Response, error) {
 	body := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + operations + `]}`
 	return w.Patch(context.Background(), w.actor, kind, id, []byte(body), scim.Query{}, c)
 }

@@ -36,8 +36,8 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// done counts one operation.
-func (m *Metrics) done(kind Kind, operation string, r *Response, err error) {
+// countOperation counts one operation.
+func (m *Metrics) countOperation(kind Kind, operation string, r *Response, err error) {
 	if m == nil {
 		return
 	}
@@ -45,31 +45,31 @@ func (m *Metrics) done(kind Kind, operation string, r *Response, err error) {
 	if kind == kinds {
 		resource = "Any"
 	}
-	m.operations.WithLabelValues(resource, operation, outcome(r, err)).Inc()
+	m.operations.WithLabelValues(resource, operation, outcomeLabel(r, err)).Inc()
 	for _, c := range r.Quirks {
 		m.quirks.WithLabelValues(c.Name()).Inc()
 	}
 }
 
-func outcome(r *Response, err error) string {
+func outcomeLabel(r *Response, err error) string {
 	switch {
 	case err == nil && r.NoOp:
 		return "noop"
 	case err == nil:
 		return "ok"
-	case FaultOf(err).Status < statusInternal:
+	case ToError(err).Status < statusInternal:
 		return "refused"
 	}
 	return "failed"
 }
 
-func (m *Metrics) conflict() {
+func (m *Metrics) countConflict() {
 	if m != nil {
 		m.conflicts.Inc()
 	}
 }
 
-func (m *Metrics) scan(rows int) {
+func (m *Metrics) countScanned(rows int) {
 	if m != nil && rows > 0 {
 		m.scanned.Add(float64(rows))
 	}

@@ -11,15 +11,15 @@ import (
 
 // Metrics count by words, never by whom.
 func TestMetrics(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	registry := prometheus.NewRegistry()
 	w.Engine.Metrics = scim.NewMetrics(registry)
-	id := w.create(t, scim.Users, user("somebody"))
+	id := w.create(t, scim.Users, userJSON("somebody"))
 	w.patch(t, scim.Users, id, `{"op":"Replace","path":"title","value":"x"}`)
 	w.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"x"}`)
-	_, err := w.Create(t.Context(), w.actor, scim.Users, []byte(user("Somebody")), scim.Query{})
-	wantFault(t, err, 409, "uniqueness")
-	w.list(t, scim.Users, filterOf(`title eq "x"`))
+	_, err := w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("Somebody")), scim.Query{})
+	wantError(t, err, 409, "uniqueness")
+	w.list(t, scim.Users, filterQuery(`title eq "x"`))
 
 	families, err := registry.Gather()
 	if err != nil {

@@ -8,14 +8,14 @@ import (
 	"domicile/scim/schema"
 )
 
-// changes names the attributes in which a record and its next document differ, but for members; those of an extension with
+// changedAttributes names the attributes in which a record and its next document differ, but for members; those of an extension with
 // its URN before.
-func changes(rt *schema.ResourceType, current record, next schema.Object) ([]string, error) {
-	before, err := current.document(rt)
+func changedAttributes(rt *schema.ResourceType, current record, next schema.Object) ([]string, error) {
+	before, err := current.decode(rt)
 	if err != nil {
 		return nil, err
 	}
-	names := differing("", before, next, func(name string) bool {
+	names := diffKeys("", before, next, func(name string) bool {
 		a := rt.Attribute(name)
 		return name != "schemas" && (a == nil || a.Stored())
 	})
@@ -23,22 +23,22 @@ func changes(rt *schema.ResourceType, current record, next schema.Object) ([]str
 	for _, extension := range rt.Extensions {
 		urn := extension.Schema.ID
 		old, _ := before[urn].(schema.Object)
-		fresh, _ := next[urn].(schema.Object)
-		names = append(names, differing(urn+":", old, fresh, func(string) bool { return true })...)
+		updated, _ := next[urn].(schema.Object)
+		names = append(names, diffKeys(urn+":", old, updated, func(string) bool { return true })...)
 	}
 	return names, nil
 }
 
-// differing lists the keys whose values differ, sorted.
-func differing(prefix string, a, b schema.Object, counts func(name string) bool) []string {
+// diffKeys lists the keys whose values differ, sorted.
+func diffKeys(prefix string, a, b schema.Object, include func(name string) bool) []string {
 	var names []string
 	for name, v := range a {
-		if !schema.Equal(v, b[name]) && counts(name) {
+		if !schema.Equal(v, b[name]) && include(name) {
 			names = append(names, prefix+name)
 		}
 	}
 	for name := range b {
-		if _, both := a[name]; !both && counts(name) {
+		if _, inA := a[name]; !inA && include(name) {
 			names = append(names, prefix+name)
 		}
 	}
@@ -46,8 +46,8 @@ func differing(prefix string, a, b schema.Object, counts func(name string) bool)
 	return names
 }
 
-// asked is a question as the sync log keeps it: one name=value a line, without escapes.
-func (q *Query) asked() string {
+// syncLogText is a question as the sync log keeps it: one name=value a line, without escapes.
+func (q *Query) syncLogText() string {
 	var lines []string
 	for _, p := range [...]struct{ name, value string }{
 		{"filter", q.Filter}, {"sortBy", q.SortBy}, {"sortOrder", q.SortOrder}, {"cursor", q.Cursor},
@@ -59,8 +59,8 @@ func (q *Query) asked() string {
 	return strings.Join(lines, "\n")
 }
 
-// askedAgain makes a query string of what asked gave.
-func askedAgain(text string) string {
+// queryStringFromLog makes a query string of what asked gave.
+func queryStringFromLog(text string) string {
 	query := make(url.Values)
 	for line := range strings.SplitSeq(text, "\n") {
 		if name, value, ok := strings.Cut(line, "="); ok {

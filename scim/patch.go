@@ -12,40 +12,40 @@ import (
 )
 
 // Patch answers PATCH on one resource (RFC 7644 §3.5.2). The document is checked before the resource is looked up.
-func (e *Engine) Patch(ctx context.Context, a Actor, kind Kind, id string, body []byte, q Query, c Conditions) (answer Response, err error) {
-	r := e.begin(a, directory.SyncPatch, opPatch, kind)
-	defer r.end(&answer, &err)
+func (e *Engine) Patch(ctx context.Context, a Actor, kind Kind, id string, body []byte, q Query, c Conditions) (resp Response, err error) {
+	r := e.newRequest(a, directory.SyncPatch, opPatch, kind)
+	defer r.finish(&resp, &err)
 	r.body.raw = body
 	return r.patch(ctx, id, &q, c)
 }
 
-// wanted is what the answer to a PATCH should be.
-type wanted struct {
-	shown
+// responseOptions is what the answer to a PATCH should be.
+type responseOptions struct {
+	selection
 	minimal bool // nothing: 204
-	always  bool // the resource, however large
+	full    bool // the resource, however large
 }
 
-func (t *types) wanted(q *Query, c Conditions) wanted {
-	return wanted{
-		shown:   t.shows(q),
-		minimal: c.prefers("return=minimal") && !q.projected(),
-		always:  c.prefers("return=representation") || q.projected(),
+func (t *resourceTypes) responseOptions(q *Query, c Conditions) responseOptions {
+	return responseOptions{
+		selection: t.compileSelection(q),
+		minimal:   c.prefers("return=minimal") && !q.hasProjection(),
+		full:      c.prefers("return=representation") || q.hasProjection(),
 	}
 }
 
 func (r *request) patch(ctx context.Context, id string, q *Query, c Conditions) (Response, error) {
 	var doc *patch.Document
-	return r.rewrite(ctx, id, c, rewriting{
-		read: func(t *types) (err error) {
-			if doc, err = r.body.document(t.of[r.kind], r.dialect); err == nil {
+	return r.mutate(ctx, id, c, mutation{
+		parse: func(t *resourceTypes) (err error) {
+			if doc, err = r.body.parsePatch(t.byKind[r.kind], r.dialect); err == nil {
 				r.quirks = doc.Quirks()
 				r.note.Operations = doc.Text()
 			}
 			return err
 		},
 		try: func(v *view, current record) (Response, error) {
-			before, err := current.document(v.types.of[r.kind])
+			before, err := current.decode(v.types.byKind[r.kind])
 			if err != nil {
 				return Response{}, err
 			}
@@ -56,16 +56,16 @@ func (r *request) patch(ctx context.Context, id string, q *Query, c Conditions) 
 			}
 			r.quirks = change.Quirks
 			if r.kind == Groups {
-				return r.patchGroup(ctx, v, current, change, v.types.wanted(q, c), c)
+				return r.patchGroup(ctx, v, current, change, v.types.responseOptions(q, c), c)
 			}
-			return r.patchUser(ctx, v, current, change, v.types.wanted(q, c))
+			return r.patchUser(ctx, v, current, change, v.types.responseOptions(q, c))
 		},
 	})
 }
 
-func (r *request) patchUser(ctx context.Context, v *view, current record, change *patch.Change, w wanted) (Response, error) {
-	response, err := r.putUser(ctx, v, current, change.Attributes, w.shown)
-	if err == nil && w.minimal {
+func (r *request) patchUser(ctx context.Context, v *view, current record, change *patch.Change, opts responseOptions) (Response, error) {
+	response, err := r.putUser(ctx, v, current, change.Attributes, opts.selection)
+	if err == nil && opts.minimal {
 		response.Release()
 		response.Status = statusNoContent
 	}
@@ -74,7 +74,7 @@ func (r *request) patchUser(ctx context.Context, v *view, current record, change
 
 // patchGroup turns a change into one update. A change of nothing but members by id means the same whatever the members
 // are, so it expects no version and many clients can change one group at once (invariant 5).
-func (r *request) patchGroup(ctx context.Context, v *view, current record, change *patch.Change, w wanted, c Conditions) (Response, error) {
+func (r *request) patchGroup(ctx context.Context, v *view, current record, change *patch.Change, opts responseOptions, c Conditions) (Response, error) {
 	update := command.UpdateGroup{ID: current.id}
 	if c.IfMatch != "" {
 		update.ExpectVersion = current.version
@@ -86,7 +86,7 @@ func (r *request) patchGroup(ctx context.Context, v *view, current record, chang
 			return Response{}, err
 		}
 		update.Fields, update.ExpectVersion = &fields, current.version
-		if r.note.Changes, err = changes(v.types.of[Groups], current, change.Attributes); err != nil {
+		if r.note.Changes, err = changedAttributes(v.types.byKind[Groups], current, change.Attributes); err != nil {
 			return Response{}, err
 		}
 	}
@@ -98,13 +98,13 @@ func (r *request) patchGroup(ctx context.Context, v *view, current record, chang
 		return Response{}, err
 	}
 	if changed {
-		attributes := current.text()
+		attributes := current.storedJSON()
 		if update.Fields != nil {
 			attributes = update.Fields.Attributes
 		}
-		current = current.written(attributes, result)
+		current = current.afterWrite(attributes, result)
 	}
-	response, err := r.showPatched(ctx, v, current, len(update.Remove), result.Seq, w)
+	response, err := r.groupPatchResponse(ctx, v, current, len(update.Remove), result.Seq, opts)
 	response.NoOp = !changed
 	return response, err
 }
@@ -114,11 +114,11 @@ func (r *request) patchMembers(v *view, current record, m patch.MembersChange, u
 	if m.Mode == patch.None {
 		return nil
 	}
-	real := false
+	hasEffect := false
 	remove := make([]directory.ResourceID, 0, len(m.Remove))
 	for _, id := range m.Remove {
-		if member, ok := findAny(v.Organization, directory.ResourceID(id)); ok {
-			real = real || v.IsMember(current.number, member.number)
+		if member, ok := findUserOrGroup(v.Organization, directory.ResourceID(id)); ok {
+			hasEffect = hasEffect || v.IsMember(current.number, member.number)
 			remove = append(remove, member.id)
 		}
 	}
@@ -128,64 +128,64 @@ func (r *request) patchMembers(v *view, current record, m patch.MembersChange, u
 	}
 	if m.Mode == patch.Replace {
 		update.ExpectVersion = current.version
-		v.replaceMembers(current, members, update)
+		v.diffMembers(current, members, update)
 		return nil
 	}
 	for _, member := range members {
-		real = real || !v.IsMember(current.number, member.number)
+		hasEffect = hasEffect || !v.IsMember(current.number, member.number)
 	}
 	if m.RemoveMatching != nil {
 		update.ExpectVersion = current.version
-		for _, member := range v.matching(current, m.RemoveMatching, members) {
-			real, remove = true, append(remove, member.id)
+		for _, member := range v.matchingMembers(current, m.RemoveMatching, members) {
+			hasEffect, remove = true, append(remove, member.id)
 		}
 	}
-	if real {
-		update.Add, update.Remove = idsOf(members), remove
+	if hasEffect {
+		update.Add, update.Remove = recordIDs(members), remove
 	}
 	return nil
 }
 
-// matching are the members that satisfy a filter, but for those that the same change adds.
-func (v *view) matching(current record, n filter.Node, add []record) []record {
+// matchingMembers are the members that satisfy a filter, but for those that the same change adds.
+func (v *view) matchingMembers(current record, n filter.Node, add []record) []record {
 	added := make(map[directory.Number]bool, len(add))
 	for _, member := range add {
 		added[member.number] = true
 	}
 	var found []record
 	for member := range v.members(&current) {
-		if !added[member.number] && filter.MatchElement(n, v.link(&member, "")) {
+		if !added[member.number] && filter.MatchElement(n, v.linkObject(&member, "")) {
 			found = append(found, member)
 		}
 	}
 	return found
 }
 
-// showPatched answers a PATCH of a group: with the group while it is small, otherwise without a body. A large group is
+// groupPatchResponse answers a PATCH of a group: with the group while it is small, otherwise without a body. A large group is
 // known to be large from the view before the write; only a small one waits for a view after it.
-func (r *request) showPatched(ctx context.Context, v *view, group record, removed int, seq uint64, w wanted) (Response, error) {
-	large := v.MembersUpTo(group.number, maxShown+removed+1) > maxShown+removed
+func (r *request) groupPatchResponse(ctx context.Context, v *view, group record, removed int, seq uint64, opts responseOptions) (Response, error) {
+	large := v.MembersUpTo(group.number, maxMembersInResponse+removed+1) > maxMembersInResponse+removed
 	switch {
-	case w.minimal || large && !w.always:
-		return acknowledge(v, &group), nil
-	case w.hidesMembers():
-		return r.show(v, &group, w.shown, statusOK)
+	case opts.minimal || large && !opts.full:
+		return noContentResponse(v, &group), nil
+	case opts.excludesMembers():
+		return r.resourceResponse(v, &group, opts.selection, statusOK)
 	}
-	after, err := r.look(ctx, state.AtLeast(seq))
+	after, err := r.loadView(ctx, state.AtLeast(seq))
 	if err != nil {
 		return Response{}, err
 	}
-	now, ok := find(after.Organization, Groups, string(group.id))
-	if !ok || !w.always && after.MembersUpTo(now.number, maxShown+1) > maxShown {
-		return acknowledge(v, &group), nil
+	updated, ok := findRecord(after.Organization, Groups, string(group.id))
+	if !ok || !opts.full && after.MembersUpTo(updated.number, maxMembersInResponse+1) > maxMembersInResponse {
+		return noContentResponse(v, &group), nil
 	}
-	return r.show(&after, &now, w.shown, statusOK)
+	return r.resourceResponse(&after, &updated, opts.selection, statusOK)
 }
 
-// hidesMembers tells that a group's members are not part of the answer.
-func (s *shown) hidesMembers() bool {
+// excludesMembers tells that a group's members are not part of the answer.
+func (s *selection) excludesMembers() bool {
 	if s.spliced {
 		return !s.members
 	}
-	return !s.projection[Groups].Wants("members")
+	return !s.projection[Groups].Includes("members")
 }

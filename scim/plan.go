@@ -20,17 +20,17 @@ type plan struct {
 	value string
 	// members must each be a member of a candidate: members.value eq "id" without loading the members.
 	members []directory.ResourceID
-	// part stands in a name or an address of each candidate, folded; it only narrows them.
-	part string
-	// texts are comparisons with one text of a user, by which a scan passes over most users at little cost.
-	texts []filter.Compare
+	// substring stands in a name or an address of each candidate, folded; it only narrows them.
+	substring string
+	// stringFilters are comparisons with one text of a user, by which a scan passes over most users at little cost.
+	stringFilters []filter.Compare
 	// rest must hold for a candidate besides, nil for nothing.
 	rest filter.Node
 }
 
-// filtered reports whether the plan finds less than everything.
-func (p *plan) filtered() bool {
-	return p.index != nil || len(p.members) > 0 || len(p.texts) > 0 || p.rest != nil
+// hasFilter reports whether the plan finds less than everything.
+func (p *plan) hasFilter() bool {
+	return p.index != nil || len(p.members) > 0 || len(p.stringFilters) > 0 || p.rest != nil
 }
 
 // quickPlan reads attribute eq "text", what identity providers ask all day, without parsing: no escapes, no brackets, an
@@ -61,41 +61,41 @@ func quickPlan(kind Kind, text string) (p plan, ok bool) {
 func newPlan(kind Kind, n filter.Node) plan {
 	p := plan{kind: kind}
 	var rest []filter.Node
-	best, answered := -1, -1
-	for _, part := range conjuncts(n) {
-		compare, value := textCompare(part)
+	best, indexedTerm := -1, -1
+	for _, term := range conjuncts(n) {
+		compare, value := asStringComparison(term)
 		if value != "" && compare.Op == filter.Eq && compare.Ref.String() == "members.value" {
 			p.members = append(p.members, directory.ResourceID(value))
 			continue
 		}
 		if value != "" {
 			if x, rank := indexFor(kind, compare.Ref.String(), compare.Op, value); x != nil && (best < 0 || rank < best) {
-				p.index, p.value, best, answered = x, value, rank, len(rest)
+				p.index, p.value, best, indexedTerm = x, value, rank, len(rest)
 			}
 		}
-		if part := partOf(kind, &compare, value); len(part) > len(p.part) {
-			p.part = part
+		if substring := searchSubstring(kind, &compare, value); len(substring) > len(p.substring) {
+			p.substring = substring
 		}
-		rest = append(rest, part)
+		rest = append(rest, term)
 	}
 	switch {
 	case p.index != nil:
-		rest = slices.Delete(rest, answered, answered+1)
+		rest = slices.Delete(rest, indexedTerm, indexedTerm+1)
 	case len(p.members) > 0:
 		p.value = string(p.members[0])
 		p.index, _ = indexFor(kind, "members.value", filter.Eq, p.value)
 	default:
-		p.seekWithin(n)
+		p.useValuePathIndex(n)
 	}
 	if p.index == nil && kind == Users {
-		rest = slices.DeleteFunc(rest, func(part filter.Node) bool {
-			compare, _ := textCompare(part)
+		rest = slices.DeleteFunc(rest, func(term filter.Node) bool {
+			compare, _ := asStringComparison(term)
 			if compare.Ref.Attr == nil {
 				return false
 			}
-			_, ok := compare.Text()
+			_, ok := compare.StringAttribute()
 			if ok {
-				p.texts = append(p.texts, compare)
+				p.stringFilters = append(p.stringFilters, compare)
 			}
 			return ok
 		})
@@ -110,22 +110,22 @@ func newPlan(kind Kind, n filter.Node) plan {
 	return p
 }
 
-// searched are the attributes whose texts the ledger's search looks through.
-var searched = []string{"userName", "displayName", "emails.value"}
+// searchableAttributes are the attributes whose texts the ledger's search looks through.
+var searchableAttributes = []string{"userName", "displayName", "emails.value"}
 
-// partOf returns what a comparison wants to stand in a name or an address, folded; empty for nothing. Blanks around it are left out,
+// searchSubstring returns what a comparison wants to stand in a name or an address, folded; empty for nothing. Blanks around it are left out,
 // as they are around names in the search.
-func partOf(kind Kind, compare *filter.Compare, value string) string {
-	if kind != Users || value == "" || !compare.Op.IsSubstring() || !slices.Contains(searched, compare.Ref.String()) {
+func searchSubstring(kind Kind, compare *filter.Compare, value string) string {
+	if kind != Users || value == "" || !compare.Op.IsSubstring() || !slices.Contains(searchableAttributes, compare.Ref.String()) {
 		return ""
 	}
 	return strings.TrimSpace(strings.ReplaceAll(directory.Fold(value), "\n", " "))
 }
 
-// seekWithin looks for an equality within brackets, such as emails[type eq "work" and value eq "jo@example.com"]: it
+// useValuePathIndex looks for an equality within brackets, such as emails[type eq "work" and value eq "jo@example.com"]: it
 // narrows the candidates, the filter still decides.
-func (p *plan) seekWithin(n filter.Node) {
-	path, value, ok := filter.Equality(n, "emails.value", "groups.value", "members.value")
+func (p *plan) useValuePathIndex(n filter.Node) {
+	path, value, ok := filter.FindEquality(n, "emails.value", "groups.value", "members.value")
 	if !ok {
 		return
 	}
@@ -146,7 +146,7 @@ func conjuncts(n filter.Node) []filter.Node {
 	return parts
 }
 
-func textCompare(n filter.Node) (filter.Compare, string) {
+func asStringComparison(n filter.Node) (filter.Compare, string) {
 	compare, ok := n.(filter.Compare)
 	if !ok {
 		return filter.Compare{}, ""
@@ -158,52 +158,52 @@ func textCompare(n filter.Node) (filter.Compare, string) {
 // candidates are what the plan has to look at, and whether that is everything there is.
 func (p *plan) candidates(o *state.Organization) (seq iter.Seq[record], scan bool) {
 	if p.index != nil {
-		return p.index.seek(o, p.value), false
+		return p.index.lookup(o, p.value), false
 	}
 	if p.kind != Users {
-		return from(o, p.kind, 0), true
+		return recordsFrom(o, p.kind, 0), true
 	}
 	users := o.Users(directory.SourceSCIM, 0)
-	if p.part != "" {
-		users = o.UsersNear(directory.SourceSCIM, p.part)
+	if p.substring != "" {
+		users = o.CandidateUsers(directory.SourceSCIM, p.substring)
 	}
 	return func(yield func(record) bool) {
 		for user := range users {
-			if p.hold(user) && !yield(userRecord(user)) {
+			if p.matchesStringFilters(user) && !yield(userRecord(user)) {
 				return
 			}
 		}
 	}, true
 }
 
-// hold decides the comparisons with texts.
-func (p *plan) hold(user *directory.User) bool {
-	for i := range p.texts {
-		name, _ := p.texts[i].Text()
-		text, ok, sure := user.Attributes.Member(name)
-		if !sure {
-			text, ok = schema.Text(user.Attributes.Text(), name)
+// matchesStringFilters decides the comparisons with texts.
+func (p *plan) matchesStringFilters(user *directory.User) bool {
+	for i := range p.stringFilters {
+		name, _ := p.stringFilters[i].StringAttribute()
+		text, ok, conclusive := user.Attributes.LookupString(name)
+		if !conclusive {
+			text, ok = schema.PickString(user.Attributes.Text(), name)
 		}
-		if !ok || !p.texts[i].Holds(text) {
+		if !ok || !p.stringFilters[i].MatchString(text) {
 			return false
 		}
 	}
 	return true
 }
 
-// sight is what of a resource a filter and an order look at.
-type sight struct {
-	apart   []string // what the ledger has beside the document
-	stored  []string // what is read from it
-	schemas bool     // follow from what is stored
+// neededAttributes is what of a resource a filter and an order look at.
+type neededAttributes struct {
+	separate []string // what the ledger has beside the document
+	stored   []string // what is read from it
+	schemas  bool     // follow from what is stored
 }
 
-func sightOf(rt *schema.ResourceType, kind Kind, n filter.Node, order filter.Sort) sight {
-	names := filter.Members(n)
-	if sorted := order.Member(); sorted != "" && !slices.Contains(names, sorted) {
-		names = append(names, sorted)
+func collectNeededAttributes(rt *schema.ResourceType, kind Kind, n filter.Node, order filter.Sort) neededAttributes {
+	names := filter.Attributes(n)
+	if sortBy := order.Attribute(); sortBy != "" && !slices.Contains(names, sortBy) {
+		names = append(names, sortBy)
 	}
-	var s sight
+	var s neededAttributes
 	for _, name := range names {
 		switch {
 		case name == "schemas":
@@ -211,8 +211,8 @@ func sightOf(rt *schema.ResourceType, kind Kind, n filter.Node, order filter.Sor
 			for _, extension := range rt.Extensions {
 				s.stored = append(s.stored, extension.Schema.ID)
 			}
-		case isApart(kind, name):
-			s.apart = append(s.apart, name)
+		case isStoredSeparately(kind, name):
+			s.separate = append(s.separate, name)
 		default:
 			s.stored = append(s.stored, name)
 		}

@@ -47,15 +47,15 @@ func ParseQuery(raw string) (Query, error) {
 			continue
 		}
 		name, value, _ := strings.Cut(pair, "=")
-		if err := q.parameter(name, value); err != nil {
+		if err := q.setParameter(name, value); err != nil {
 			return q, err
 		}
 	}
 	return q, nil
 }
 
-// parameter takes one parameter, still escaped.
-func (q *Query) parameter(name, value string) error {
+// setParameter takes one parameter, still escaped.
+func (q *Query) setParameter(name, value string) error {
 	name = strings.ToLower(name)
 	if strings.Contains(name, "%") {
 		if plain, err := url.QueryUnescape(name); err == nil {
@@ -81,10 +81,10 @@ func (q *Query) parameter(name, value string) error {
 	case "sortorder":
 		q.SortOrder = text
 	case "startindex":
-		q.StartIndex, err = wholeNumber("startIndex", text)
+		q.StartIndex, err = parseInteger("startIndex", text)
 	case "count":
 		q.HasCount = true
-		q.Count, err = wholeNumber("count", text)
+		q.Count, err = parseInteger("count", text)
 	case "cursor":
 		q.Cursor, q.HasCursor = text, true
 	case "attributes":
@@ -98,22 +98,22 @@ func (q *Query) parameter(name, value string) error {
 // maxNumber is where larger paging numbers are cut: beyond any directory, and far from overflow.
 const maxNumber = 1 << 30
 
-func wholeNumber(name, text string) (int, error) {
+func parseInteger(name, text string) (int, error) {
 	text = strings.TrimSpace(text)
 	n, err := strconv.ParseInt(text, 10, 64)
-	if number, ok := schema.NumberText(text); ok && err != nil && !isRange(err) {
+	if number, ok := schema.ParseNumber(text); ok && err != nil && !isRangeError(err) {
 		if n, ok = schema.Integer(number); ok {
 			err = nil
 		}
 	}
-	if err != nil && !isRange(err) {
+	if err != nil && !isRangeError(err) {
 		return 0, badRequest(schema.InvalidValue, "%s must be a whole number, not %s", name, schema.Quote(text))
 	}
 	return int(max(-maxNumber, min(n, maxNumber))), nil
 }
 
-// isRange tells that a number was one, only too large; strconv then gives the nearest it can.
-func isRange(err error) bool {
+// isRangeError tells that a number was one, only too large; strconv then gives the nearest it can.
+func isRangeError(err error) bool {
 	e, ok := err.(*strconv.NumError)
 	return ok && e.Err == strconv.ErrRange
 }
@@ -124,20 +124,20 @@ const SearchURN = "urn:ietf:params:scim:api:messages:2.0:SearchRequest"
 // parseSearch reads the body of POST /.search.
 func (r *request) parseSearch(body []byte) (Query, error) {
 	var q Query
-	o, err := r.message(body, SearchURN)
+	o, err := r.parseMessage(body, SearchURN)
 	if err != nil {
 		return q, err
 	}
 	for key, v := range o {
-		if err := q.member(key, v); err != nil {
+		if err := q.setSearchAttribute(key, v); err != nil {
 			return q, err
 		}
 	}
 	return q, nil
 }
 
-// message reads a body that is a protocol message: a JSON object whose schemas name urn.
-func (r *request) message(body []byte, urn string) (schema.Object, error) {
+// parseMessage reads a body that is a protocol message: a JSON object whose schemas name urn.
+func (r *request) parseMessage(body []byte, urn string) (schema.Object, error) {
 	v, err := schema.DecodeJSON(body)
 	if err != nil {
 		return nil, err
@@ -147,13 +147,13 @@ func (r *request) message(body []byte, urn string) (schema.Object, error) {
 		return nil, badRequest(schema.InvalidSyntax, "the body must be a JSON object")
 	}
 	lenience := schema.Lenience{Dialect: r.dialect}
-	err = lenience.Message(get(o, "schemas"), urn)
+	err = lenience.CheckMessageSchemas(getMember(o, "schemas"), urn)
 	r.quirks.Add(lenience.Quirks)
 	return o, err
 }
 
-// member takes one member of a .search body.
-func (q *Query) member(name string, v any) error {
+// setSearchAttribute takes one member of a .search body.
+func (q *Query) setSearchAttribute(name string, v any) error {
 	if v == nil {
 		return nil
 	}
@@ -161,28 +161,28 @@ func (q *Query) member(name string, v any) error {
 	switch strings.ToLower(name) {
 	case "filter":
 		q.HasFilter = true
-		q.Filter, err = textMember(name, v)
+		q.Filter, err = stringValue(name, v)
 	case "sortby":
-		q.SortBy, err = textMember(name, v)
+		q.SortBy, err = stringValue(name, v)
 	case "sortorder":
-		q.SortOrder, err = textMember(name, v)
+		q.SortOrder, err = stringValue(name, v)
 	case "startindex":
-		q.StartIndex, err = numberMember(name, v)
+		q.StartIndex, err = integerValue(name, v)
 	case "count":
 		q.HasCount = true
-		q.Count, err = numberMember(name, v)
+		q.Count, err = integerValue(name, v)
 	case "cursor":
 		q.HasCursor = true
-		q.Cursor, err = textMember(name, v)
+		q.Cursor, err = stringValue(name, v)
 	case "attributes":
-		q.Attributes, err = listMember(name, v)
+		q.Attributes, err = stringListValue(name, v)
 	case "excludedattributes":
-		q.Excluded, err = listMember(name, v)
+		q.Excluded, err = stringListValue(name, v)
 	}
 	return err
 }
 
-func textMember(name string, v any) (string, error) {
+func stringValue(name string, v any) (string, error) {
 	text, ok := v.(string)
 	if !ok {
 		return "", badRequest(schema.InvalidValue, "%s must be a string", name)
@@ -190,17 +190,17 @@ func textMember(name string, v any) (string, error) {
 	return text, nil
 }
 
-func numberMember(name string, v any) (int, error) {
+func integerValue(name string, v any) (int, error) {
 	switch v := v.(type) {
 	case interface{ String() string }: // json.Number
-		return wholeNumber(name, v.String())
+		return parseInteger(name, v.String())
 	case string:
-		return wholeNumber(name, v)
+		return parseInteger(name, v)
 	}
 	return 0, badRequest(schema.InvalidValue, "%s must be a whole number", name)
 }
 
-func listMember(name string, v any) ([]string, error) {
+func stringListValue(name string, v any) ([]string, error) {
 	if text, ok := v.(string); ok {
 		return []string{text}, nil
 	}
@@ -210,7 +210,7 @@ func listMember(name string, v any) ([]string, error) {
 	}
 	names := make([]string, 0, len(list))
 	for _, item := range list {
-		text, err := textMember(name, item)
+		text, err := stringValue(name, item)
 		if err != nil {
 			return nil, err
 		}
@@ -219,5 +219,5 @@ func listMember(name string, v any) ([]string, error) {
 	return names, nil
 }
 
-// projected tells that the client named attributes to see or not to see.
-func (q *Query) projected() bool { return len(q.Attributes) > 0 || len(q.Excluded) > 0 }
+// hasProjection tells that the client named attributes to see or not to see.
+func (q *Query) hasProjection() bool { return len(q.Attributes) > 0 || len(q.Excluded) > 0 }

@@ -42,7 +42,7 @@ func TestParseQuery(t *testing.T) {
 		"filter=" + strings.Repeat("a", 20_000): "invalidValue",
 	} {
 		_, err := scim.ParseQuery(raw)
-		if err == nil || scim.FaultOf(err).ScimType != want || scim.FaultOf(err).Status != 400 {
+		if err == nil || scim.ToError(err).ScimType != want || scim.ToError(err).Status != 400 {
 			t.Errorf("%.20s gives %v, want %s", raw, err, want)
 		}
 	}
@@ -51,7 +51,7 @@ func TestParseQuery(t *testing.T) {
 func FuzzParseQuery(f *testing.F) {
 	f.Add("filter=userName+eq+%22a%22&count=2")
 	f.Fuzz(func(t *testing.T, raw string) {
-		if _, err := scim.ParseQuery(raw); err != nil && scim.FaultOf(err).Status != 400 {
+		if _, err := scim.ParseQuery(raw); err != nil && scim.ToError(err).Status != 400 {
 			t.Fatal(err)
 		}
 	})

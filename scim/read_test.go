@@ -14,8 +14,8 @@ import (
 	"domicile/scim"
 )
 
-// answer is what tests read of a body.
-type answer struct {
+// responseBody is what tests read of a body.
+type responseBody struct {
 	Schemas      []string
 	ID           string
 	UserName     string
@@ -26,7 +26,7 @@ type answer struct {
 	StartIndex   int
 	ItemsPerPage int
 	NextCursor   string
-	Resources    []answer
+	Resources    []responseBody
 	Members      []linkJSON
 	Groups       []linkJSON
 	Meta         struct{ Version, LastModified, Created, Location, ResourceType string }
@@ -37,7 +37,7 @@ type linkJSON struct {
 	Ref                  string `json:"$ref"`
 }
 
-func read(t testing.TB, r scim.Response) (a answer) {
+func decodeBody(t testing.TB, r scim.Response) (a responseBody) {
 	t.Helper()
 	defer r.Release()
 	if err := json.Unmarshal(r.Body, &a); err != nil {
@@ -47,7 +47,7 @@ func read(t testing.TB, r scim.Response) (a answer) {
 }
 
 // list asks one question and wants an answer.
-func (w *world) list(t testing.TB, kind scim.Kind, raw string) answer {
+func (w *testEnv) list(t testing.TB, kind scim.Kind, raw string) responseBody {
 	t.Helper()
 	q, err := scim.ParseQuery(raw)
 	if err != nil {
@@ -57,23 +57,25 @@ func (w *world) list(t testing.TB, kind scim.Kind, raw string) answer {
 	if err != nil {
 		t.Fatalf("%s: %v", raw, err)
 	}
-	return read(t, r)
+	return decodeBody(t, r)
 }
 
-func (w *world) get(t testing.TB, kind scim.Kind, id string) answer {
+func (w *testEnv) get(t testing.TB, kind scim.Kind, id string) responseBody {
 	t.Helper()
 	r, err := w.Get(t.Context(), w.actor, kind, id, scim.Query{}, scim.Conditions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return read(t, r)
+	return decodeBody(t, r)
 }
 
-func filterOf(text string) string { return "filter=" + url.QueryEscape(text) }
+func filterQuery(text string) string { return "filter=" + url.QueryEscape(text) }
 
-func user(name string) string { return fmt.Sprintf(`{"schemas":[%q],"userName":%q}`, userURN, name) }
+func userJSON(name string) string {
+	return fmt.Sprintf(`{"schemas":[%q],"userName":%q}`, userURN, name)
+}
 
-func group(name string, members ...string) string {
+func groupJSON(name string, members ...string) string {
 	list := []string{}
 	for _, id := range members {
 		list = append(list, fmt.Sprintf(`{"value":%q}`, id))
@@ -81,7 +83,7 @@ func group(name string, members ...string) string {
 	return fmt.Sprintf(`{"schemas":[%q],"displayName":%q,"members":[%s]}`, groupURN, name, strings.Join(list, ","))
 }
 
-func ids(page answer) (list []string) {
+func resourceIDs(page responseBody) (list []string) {
 	for _, r := range page.Resources {
 		list = append(list, r.ID)
 	}
@@ -89,28 +91,28 @@ func ids(page answer) (list []string) {
 }
 
 // Somebody who was not provisioned is neither seen nor counted nor reached, wherever they stand among the others.
-func TestHidden(t *testing.T) {
-	w := newWorld(t)
-	root := w.hide(t, directory.SourceRoot, "root")
+func TestUnprovisionedUsers_areHidden(t *testing.T) {
+	w := newTestEnv(t)
+	root := w.createHiddenUser(t, directory.SourceRoot, "root")
 	var visible []string
 	for i := range 10 {
-		visible = append(visible, w.create(t, scim.Users, user(fmt.Sprintf("u%d", i))))
+		visible = append(visible, w.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i))))
 		if i == 3 || i == 4 || i == 9 {
-			w.hide(t, directory.SourceInvited, fmt.Sprintf("guest%d", i))
+			w.createHiddenUser(t, directory.SourceInvited, fmt.Sprintf("guest%d", i))
 		}
 	}
 	for start := 1; start <= 11; start++ {
 		page := w.list(t, scim.Users, fmt.Sprintf("startIndex=%d&count=3", start))
-		if want := visible[min(start-1, 10):min(start+2, 10)]; page.TotalResults != 10 || !slices.Equal(ids(page), want) {
-			t.Errorf("startIndex %d gives %v of %d, want %v", start, ids(page), page.TotalResults, want)
+		if want := visible[min(start-1, 10):min(start+2, 10)]; page.TotalResults != 10 || !slices.Equal(resourceIDs(page), want) {
+			t.Errorf("startIndex %d gives %v of %d, want %v", start, resourceIDs(page), page.TotalResults, want)
 		}
 	}
 	for _, raw := range []string{
-		filterOf(`userName eq "root"`), filterOf(`userName eq "GUEST3"`), filterOf(`id eq "` + string(root) + `"`),
-		filterOf(`userName sw "guest"`), filterOf(`userName co "oo"`), "sortBy=userName&startIndex=11",
+		filterQuery(`userName eq "root"`), filterQuery(`userName eq "GUEST3"`), filterQuery(`id eq "` + string(root) + `"`),
+		filterQuery(`userName sw "guest"`), filterQuery(`userName co "oo"`), "sortBy=userName&startIndex=11",
 	} {
 		if page := w.list(t, scim.Users, raw); len(page.Resources) != 0 {
-			t.Errorf("%s shows %v", raw, ids(page))
+			t.Errorf("%s shows %v", raw, resourceIDs(page))
 		}
 	}
 	for _, order := range []string{"ascending", "descending"} {
@@ -119,33 +121,33 @@ func TestHidden(t *testing.T) {
 		if order == "descending" {
 			slices.Reverse(want)
 		}
-		if page.TotalResults != 10 || !slices.Equal(ids(page), want[1:5]) {
-			t.Errorf("%s gives %v, want %v", order, ids(page), want[1:5])
+		if page.TotalResults != 10 || !slices.Equal(resourceIDs(page), want[1:5]) {
+			t.Errorf("%s gives %v, want %v", order, resourceIDs(page), want[1:5])
 		}
 	}
 	id := string(root)
 	_, getErr := w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
-	_, putErr := w.Replace(t.Context(), w.actor, scim.Users, id, []byte(user("x")), scim.Query{}, scim.Conditions{})
+	_, putErr := w.Replace(t.Context(), w.actor, scim.Users, id, []byte(userJSON("x")), scim.Query{}, scim.Conditions{})
 	_, deleteErr := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{})
 	for _, err := range []error{getErr, putErr, deleteErr} {
-		if err == nil || scim.FaultOf(err).Status != 404 {
+		if err == nil || scim.ToError(err).Status != 404 {
 			t.Errorf("the root user answers %v", err)
 		}
 	}
-	if members := w.members(t, w.create(t, scim.Groups, group("g", visible[0], id))); !slices.Equal(members, visible[:1]) {
+	if members := w.memberIDs(t, w.create(t, scim.Groups, groupJSON("g", visible[0], id))); !slices.Equal(members, visible[:1]) {
 		t.Errorf("the root user became a member: %v", members)
 	}
-	_, err := w.Create(t.Context(), w.actor, scim.Groups, []byte(group("h", id)), scim.Query{})
-	wantFault(t, err, 400, "invalidValue")
-	_, err = w.Create(t.Context(), w.actor, scim.Users, []byte(user("ROOT")), scim.Query{})
-	if fault := scim.FaultOf(err); fault.Status != 409 || strings.Contains(fault.Detail, id) || !strings.Contains(fault.Detail, "not provisioned") {
-		t.Errorf("a taken name answers %+v", fault)
+	_, err := w.Create(t.Context(), w.actor, scim.Groups, []byte(groupJSON("h", id)), scim.Query{})
+	wantError(t, err, 400, "invalidValue")
+	_, err = w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("ROOT")), scim.Query{})
+	if scimErr := scim.ToError(err); scimErr.Status != 409 || strings.Contains(scimErr.Detail, id) || !strings.Contains(scimErr.Detail, "not provisioned") {
+		t.Errorf("a taken name answers %+v", scimErr)
 	}
 }
 
 // The quick path, the parser and a scan must find the same.
 func TestFilters(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	body := func(name, external, email string, active bool) string {
 		return fmt.Sprintf(`{"schemas":[%q],"userName":%q,"externalId":%q,"active":%t,"title":"T %s","emails":[{"value":%q,"type":"work"}]}`,
 			userURN, name, external, active, name, email)
@@ -153,9 +155,9 @@ func TestFilters(t *testing.T) {
 	a := w.create(t, scim.Users, body("Anna", "E1", "anna@example.com", true))
 	b := w.create(t, scim.Users, body("bert", "e1", "Bert@Example.com", false))
 	c := w.create(t, scim.Users, body("Čeněk", "e1", "c@example.com", true))
-	g := w.create(t, scim.Groups, group("Outer"))
-	h := w.create(t, scim.Groups, group("Inner", a, b))
-	w.create(t, scim.Groups, group("Empty"))
+	g := w.create(t, scim.Groups, groupJSON("Outer"))
+	h := w.create(t, scim.Groups, groupJSON("Inner", a, b))
+	w.create(t, scim.Groups, groupJSON("Empty"))
 	w.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+h+`"},{"value":"`+c+`"}]}`)
 
 	for text, want := range map[string][]string{
@@ -188,11 +190,11 @@ func TestFilters(t *testing.T) {
 		`urn:ietf:params:scim:schemas:core:2.0:User:userName eq "bert"`:    {b},
 		`urn:ietf:params:scim:schemas:core:2.0:User:userName eq "nobody "`: {},
 	} {
-		page := w.list(t, scim.Users, filterOf(text))
-		if got := append([]string{}, ids(page)...); !slices.Equal(got, want) || page.TotalResults != len(want) {
+		page := w.list(t, scim.Users, filterQuery(text))
+		if got := append([]string{}, resourceIDs(page)...); !slices.Equal(got, want) || page.TotalResults != len(want) {
 			t.Errorf("%s gives %v, want %v", text, got, want)
 		}
-		all, err := scim.ParseQuery(filterOf(text))
+		all, err := scim.ParseQuery(filterQuery(text))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -204,7 +206,7 @@ func TestFilters(t *testing.T) {
 			t.Errorf("%s on the root: %v", text, err)
 			continue
 		}
-		if len(want) > 0 && !slices.Contains(ids(read(t, r)), want[0]) {
+		if len(want) > 0 && !slices.Contains(resourceIDs(decodeBody(t, r)), want[0]) {
 			t.Errorf("%s on the root lacks %s", text, want[0])
 		}
 	}
@@ -218,13 +220,13 @@ func TestFilters(t *testing.T) {
 		`id eq "` + g + `" and members eq "` + a + `"`:                {},
 		`members eq "` + a + `" and members eq "` + b + `"`:           {h},
 		`members eq "` + a + `" and members eq "` + c + `"`:           {},
-		`displayName sw "e" or members.display eq "Čeněk"`:            {g, w.byName(t, "Empty")},
+		`displayName sw "e" or members.display eq "Čeněk"`:            {g, w.groupID(t, "Empty")},
 		`members eq "nobody"`:                                         {},
-		`displayName sw "" and not (members pr)`:                      {w.byName(t, "Empty")},
+		`displayName sw "" and not (members pr)`:                      {w.groupID(t, "Empty")},
 		`displayName eq "Outer" and members.value co "` + h[:9] + `"`: {g},
 	} {
-		page := w.list(t, scim.Groups, filterOf(text))
-		if got := append([]string{}, ids(page)...); !slices.Equal(got, want) || page.TotalResults != len(want) {
+		page := w.list(t, scim.Groups, filterQuery(text))
+		if got := append([]string{}, resourceIDs(page)...); !slices.Equal(got, want) || page.TotalResults != len(want) {
 			t.Errorf("%s gives %v, want %v", text, got, want)
 		}
 	}
@@ -235,16 +237,16 @@ func TestFilters(t *testing.T) {
 	}
 }
 
-func (w *world) byName(t testing.TB, name string) string {
+func (w *testEnv) groupID(t testing.TB, name string) string {
 	t.Helper()
-	return ids(w.list(t, scim.Groups, filterOf(`displayName eq "`+name+`"`)))[0]
+	return resourceIDs(w.list(t, scim.Groups, filterQuery(`displayName eq "`+name+`"`)))[0]
 }
 
 // Walking by cursor shows everything that was there all the time exactly once, whatever comes and goes meanwhile.
-func TestCursors(t *testing.T) {
-	for _, order := range []string{"", "&sortBy=userName", "&sortBy=title&sortOrder=descending", "&" + filterOf("active eq true")} {
+func TestCursors_surviveDeletions(t *testing.T) {
+	for _, order := range []string{"", "&sortBy=userName", "&sortBy=title&sortOrder=descending", "&" + filterQuery("active eq true")} {
 		t.Run(order, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			var all []string
 			for i := range 20 {
 				body := fmt.Sprintf(`{"schemas":[%q],"userName":"u%02d"`, userURN, (i*7)%20)
@@ -256,12 +258,12 @@ func TestCursors(t *testing.T) {
 			seen, next := []string{}, ""
 			for page := 0; ; page++ {
 				a := w.list(t, scim.Users, "count=3&cursor="+next+order)
-				seen = append(seen, ids(a)...)
+				seen = append(seen, resourceIDs(a)...)
 				if next = a.NextCursor; next == "" {
 					break
 				}
-				gone := seen[len(seen)-1] // even the one that the cursor stands on
-				if _, err := w.Delete(t.Context(), w.actor, scim.Users, gone, scim.Conditions{}); err != nil {
+				last := seen[len(seen)-1] // even the one that the cursor stands on
+				if _, err := w.Delete(t.Context(), w.actor, scim.Users, last, scim.Conditions{}); err != nil {
 					t.Fatal(err)
 				}
 				if page > 20 {
@@ -277,15 +279,15 @@ func TestCursors(t *testing.T) {
 	}
 }
 
-func TestCursors_refused(t *testing.T) {
-	w := newWorld(t)
+func TestCursors_rejectChangedQueryOrExpiredCursor(t *testing.T) {
+	w := newTestEnv(t)
 	for i := range 5 {
-		w.create(t, scim.Users, user(fmt.Sprintf("u%d", i)))
+		w.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i)))
 	}
 	next := w.list(t, scim.Users, "cursor=&count=2").NextCursor
 	secret, hash := seal.MintToken("dom_us_")
-	w.ledger.Must(w.org, &command.CreateToken{Tokens: []command.NewToken{{ID: "second", Hash: directory.Hash(hash), Name: "n", Hint: "h"}}})
-	second, err := w.Authenticate(t.Context(), w.org, bearer(secret.Reveal()))
+	w.ledger.MustApply(w.org, &command.CreateToken{Tokens: []command.NewToken{{ID: "second", Hash: directory.Hash(hash), Name: "n", Hint: "h"}}})
+	second, err := w.Authenticate(t.Context(), w.org, bearerCaller(secret.Reveal()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -298,7 +300,7 @@ func TestCursors_refused(t *testing.T) {
 		if err == nil {
 			return ""
 		}
-		return scim.FaultOf(err).ScimType
+		return scim.ToError(err).ScimType
 	}
 	for name, c := range map[string]struct {
 		actor scim.Actor
@@ -327,15 +329,15 @@ func TestCursors_refused(t *testing.T) {
 
 // A root query walks over users and then groups, by index and by cursor.
 func TestListAll(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	var want []string
 	for i := range 4 {
-		want = append(want, w.create(t, scim.Users, user(fmt.Sprintf("u%d", i))))
+		want = append(want, w.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i))))
 	}
 	for i := range 3 {
-		want = append(want, w.create(t, scim.Groups, group(fmt.Sprintf("g%d", i))))
+		want = append(want, w.create(t, scim.Groups, groupJSON(fmt.Sprintf("g%d", i))))
 	}
-	ask := func(raw string) answer {
+	listAll := func(raw string) responseBody {
 		q, err := scim.ParseQuery(raw)
 		if err != nil {
 			t.Fatal(err)
@@ -344,26 +346,26 @@ func TestListAll(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", raw, err)
 		}
-		return read(t, r)
+		return decodeBody(t, r)
 	}
 	for start := range 8 {
-		page := ask(fmt.Sprintf("count=3&startIndex=%d", start+1))
-		if page.TotalResults != 7 || !slices.Equal(ids(page), want[start:min(start+3, 7)]) {
-			t.Errorf("startIndex %d gives %v", start+1, ids(page))
+		page := listAll(fmt.Sprintf("count=3&startIndex=%d", start+1))
+		if page.TotalResults != 7 || !slices.Equal(resourceIDs(page), want[start:min(start+3, 7)]) {
+			t.Errorf("startIndex %d gives %v", start+1, resourceIDs(page))
 		}
 	}
 	for _, order := range []string{"", "&sortBy=id", "&sortBy=userName", "&sortBy=displayName&sortOrder=descending"} {
 		var seen []string
 		for next, first := "", true; first || next != ""; first = false {
-			page := ask("count=2&cursor=" + next + order)
-			seen, next = append(seen, ids(page)...), page.NextCursor
+			page := listAll("count=2&cursor=" + next + order)
+			seen, next = append(seen, resourceIDs(page)...), page.NextCursor
 		}
 		slices.Sort(seen)
 		if sorted := slices.Sorted(slices.Values(want)); !slices.Equal(seen, sorted) {
 			t.Errorf("by cursor%s: %v, want %v", order, seen, sorted)
 		}
 	}
-	if page := ask("sortBy=displayName&count=1"); page.Resources[0].DisplayName != "g0" {
+	if page := listAll("sortBy=displayName&count=1"); page.Resources[0].DisplayName != "g0" {
 		t.Errorf("users, who have no displayName, come before %v", page.Resources)
 	}
 	q, _ := scim.ParseQuery("sortBy=nothing")
@@ -373,10 +375,10 @@ func TestListAll(t *testing.T) {
 }
 
 // What is spliced and what is decoded must say the same.
-func TestProjection_agrees(t *testing.T) {
-	w := newWorld(t)
+func TestRender_splicedMatchesDecoded(t *testing.T) {
+	w := newTestEnv(t)
 	u := w.create(t, scim.Users, fmt.Sprintf(benchUser, 1))
-	g := w.create(t, scim.Groups, group("g", u))
+	g := w.create(t, scim.Groups, groupJSON("g", u))
 	for kind, id := range map[scim.Kind]string{scim.Users: u, scim.Groups: g} {
 		var trees [2]map[string]any
 		for i, q := range []scim.Query{{}, {Excluded: []string{"nickName"}}} {

@@ -38,24 +38,24 @@ func groupRecord(g *directory.Group) record {
 		version: g.Version, attributes: g.Attributes, group: g}
 }
 
-// text is the stored document.
-func (r *record) text() string {
+// storedJSON is the stored document.
+func (r *record) storedJSON() string {
 	if r.attributes == "" && r.user != nil {
 		return r.user.Attributes.Text()
 	}
 	return r.attributes
 }
 
-// document reads the stored document.
-func (r record) document(rt *schema.ResourceType) (schema.Object, error) {
+// decode reads the stored document.
+func (r record) decode(rt *schema.ResourceType) (schema.Object, error) {
 	if r.decoded != nil {
 		return r.decoded, nil
 	}
-	return schema.Decode(rt, []byte(r.text()))
+	return schema.Decode(rt, []byte(r.storedJSON()))
 }
 
-// written is the record after a write, without waiting for this node to apply it.
-func (r record) written(attributes string, result command.Result) record {
+// afterWrite is the record after a write, without waiting for this node to apply it.
+func (r record) afterWrite(attributes string, result command.Result) record {
 	r.attributes, r.created, r.modified, r.version = attributes, result.Created, result.Modified, result.Version
 	return r
 }
@@ -63,11 +63,11 @@ func (r record) written(attributes string, result command.Result) record {
 // isNew tells that the record was just created, so that the ledger's number for it is not known here and no group has it.
 func (r record) isNew() bool { return r.number == 0 }
 
-// visible reports whether the identity provider may know of the record: only what it provisioned itself.
-func (r record) visible() bool { return r.source == directory.SourceSCIM }
+// isVisible reports whether the identity provider may know of the record: only what it provisioned itself.
+func (r record) isVisible() bool { return r.source == directory.SourceSCIM }
 
-// name is what links to the record show.
-func (r record) name() string {
+// display is what links to the record show.
+func (r record) display() string {
 	switch {
 	case r.group != nil:
 		return r.group.DisplayName
@@ -92,10 +92,10 @@ func (r record) externalID() string {
 	return r.user.ExternalID
 }
 
-// find returns a visible record by its id, or by the one that it had at the service before.
-func find(o *state.Organization, kind Kind, id string) (record, bool) {
-	if own, ok := o.BySCIMID(kind == Groups, id); ok {
-		id = string(own)
+// findRecord returns a visible record by its id, or by the one that it had at the service before.
+func findRecord(o *state.Organization, kind Kind, id string) (record, bool) {
+	if localID, ok := o.BySCIMID(kind == Groups, id); ok {
+		id = string(localID)
 	}
 	var r record
 	if kind == Users {
@@ -111,75 +111,75 @@ func find(o *state.Organization, kind Kind, id string) (record, bool) {
 		}
 		r = groupRecord(g)
 	}
-	return r, r.visible()
+	return r, r.isVisible()
 }
 
-// findAny returns a visible record of either kind by id: a member can be both. Where a user and a group were imported with one id, it is the user.
-func findAny(o *state.Organization, id directory.ResourceID) (record, bool) {
-	if r, ok := find(o, Users, string(id)); ok {
+// findUserOrGroup returns a visible record of either kind by id: a member can be both. Where a user and a group were imported with one id, it is the user.
+func findUserOrGroup(o *state.Organization, id directory.ResourceID) (record, bool) {
+	if r, ok := findRecord(o, Users, string(id)); ok {
 		return r, true
 	}
-	return find(o, Groups, string(id))
+	return findRecord(o, Groups, string(id))
 }
 
-// findMember is findAny for a member whose type the client may have said.
+// findMember is findUserOrGroup for a member whose type the client may have said.
 func findMember(o *state.Organization, m schema.Member) (record, bool) {
 	if strings.EqualFold(m.Type, Groups.String()) {
-		if r, ok := find(o, Groups, m.ID); ok {
+		if r, ok := findRecord(o, Groups, m.ID); ok {
 			return r, true
 		}
 	}
-	return findAny(o, directory.ResourceID(m.ID))
+	return findUserOrGroup(o, directory.ResourceID(m.ID))
 }
 
-// numbered returns a visible record of either kind by number.
-func numbered(o *state.Organization, n directory.Number) (record, bool) {
+// findByNumber returns a visible record of either kind by number.
+func findByNumber(o *state.Organization, n directory.Number) (record, bool) {
 	if u, ok := o.UserByNumber(n); ok {
 		r := userRecord(u)
-		return r, r.visible()
+		return r, r.isVisible()
 	}
-	return numberedGroup(o, n)
+	return findGroupByNumber(o, n)
 }
 
-func numberedGroup(o *state.Organization, n directory.Number) (record, bool) {
+func findGroupByNumber(o *state.Organization, n directory.Number) (record, bool) {
 	if g, ok := o.GroupByNumber(n); ok {
 		r := groupRecord(g)
-		return r, r.visible()
+		return r, r.isVisible()
 	}
 	return record{}, false
 }
 
-// records are the visible records of a sequence.
-func records[T any](seq iter.Seq[T], of func(T) record) iter.Seq[record] {
+// visibleRecords are the visible records of a sequence.
+func visibleRecords[T any](seq iter.Seq[T], toRecord func(T) record) iter.Seq[record] {
 	return func(yield func(record) bool) {
 		for item := range seq {
-			if r := of(item); r.visible() && !yield(r) {
+			if r := toRecord(item); r.isVisible() && !yield(r) {
 				return
 			}
 		}
 	}
 }
 
-// count is how many records of a kind are visible.
-func count(o *state.Organization, kind Kind) int {
+// countRecords is how many records of a kind are visible.
+func countRecords(o *state.Organization, kind Kind) int {
 	if kind == Users {
 		return o.UserCount(directory.SourceSCIM)
 	}
 	return o.GroupCount(directory.SourceSCIM)
 }
 
-// from iterates over the visible records of a kind in creation order, from a position counted from 0.
-func from(o *state.Organization, kind Kind, position int) iter.Seq[record] {
+// recordsFrom iterates over the visible records of a kind in creation order, from a position counted from 0.
+func recordsFrom(o *state.Organization, kind Kind, position int) iter.Seq[record] {
 	if kind == Users {
-		return records(o.Users(directory.SourceSCIM, position), userRecord)
+		return visibleRecords(o.Users(directory.SourceSCIM, position), userRecord)
 	}
-	return records(o.Groups(directory.SourceSCIM, position), groupRecord)
+	return visibleRecords(o.Groups(directory.SourceSCIM, position), groupRecord)
 }
 
-// after iterates over the visible records of a kind whose number is above n, in creation order.
-func after(o *state.Organization, kind Kind, n directory.Number) iter.Seq[record] {
+// recordsAfter iterates over the visible records of a kind whose number is above n, in creation order.
+func recordsAfter(o *state.Organization, kind Kind, n directory.Number) iter.Seq[record] {
 	if kind == Users {
-		return records(o.UsersAfter(directory.SourceSCIM, n), userRecord)
+		return visibleRecords(o.UsersAfter(directory.SourceSCIM, n), userRecord)
 	}
-	return records(o.GroupsAfter(directory.SourceSCIM, n), groupRecord)
+	return visibleRecords(o.GroupsAfter(directory.SourceSCIM, n), groupRecord)
 }

@@ -14,20 +14,20 @@ import (
 // look like.
 type view struct {
 	base  string
-	types *types
+	types *resourceTypes
 	*state.Organization
 }
 
-// idOf returns the id that the identity provider knows a record by.
-func (v *view) idOf(r *record) string {
+// scimID returns the id that the identity provider knows a record by.
+func (v *view) scimID(r *record) string {
 	if r.isNew() {
 		return string(r.id)
 	}
 	return v.SCIMID(r.id)
 }
 
-// shown is what of a resource a client wants to see.
-type shown struct {
+// selection is what of a resource a client wants to see.
+type selection struct {
 	// spliced answers are the stored bytes with a head in front, and decode nothing.
 	spliced bool
 	// members reports whether a spliced answer has members.
@@ -35,48 +35,48 @@ type shown struct {
 	projection [kinds]schema.Projection
 }
 
-// everything is what is shown when nothing was asked for.
-func everything() shown { return shown{spliced: true, members: true} }
+// selectAll is what is shown when nothing was asked for.
+func selectAll() selection { return selection{spliced: true, members: true} }
 
-// shows compiles the projection of a request. Leaving out exactly the members, as Entra does with every look-up, needs no
+// compileSelection compiles the projection of a request. Leaving out exactly the members, as Entra does with every look-up, needs no
 // decoding.
-func (t *types) shows(q *Query) shown {
-	if t.plain && !q.projected() {
-		return everything()
+func (t *resourceTypes) compileSelection(q *Query) selection {
+	if t.returnsAll && !q.hasProjection() {
+		return selectAll()
 	}
-	if t.plain && len(q.Attributes) == 0 && len(q.Excluded) == 1 && q.Excluded[0] == "members" {
-		return shown{spliced: true}
+	if t.returnsAll && len(q.Attributes) == 0 && len(q.Excluded) == 1 && q.Excluded[0] == "members" {
+		return selection{spliced: true}
 	}
-	s := shown{}
-	whole := true
-	for kind, rt := range t.of {
+	s := selection{}
+	isAll := true
+	for kind, rt := range t.byKind {
 		s.projection[kind] = schema.NewProjection(rt, q.Attributes, q.Excluded)
-		whole = whole && s.projection[kind].IsAll()
+		isAll = isAll && s.projection[kind].IsAll()
 	}
-	if whole {
-		return everything()
+	if isAll {
+		return selectAll()
 	}
 	return s
 }
 
-// append writes one resource.
-func (s *shown) append(out []byte, v *view, r *record) ([]byte, error) {
+// appendResource writes one resource.
+func (s *selection) appendResource(out []byte, v *view, r *record) ([]byte, error) {
 	if s.spliced {
 		return v.splice(out, r, s.members), nil
 	}
-	o, err := v.object(r, s.projection[r.kind].Wants)
+	o, err := v.toObject(r, s.projection[r.kind].Includes)
 	if err != nil {
 		return out, err
 	}
-	return append(out, schema.Marshal(v.types.of[r.kind], s.projection[r.kind].Apply(o))...), nil
+	return append(out, schema.Marshal(v.types.byKind[r.kind], s.projection[r.kind].Apply(o))...), nil
 }
 
-// usualLink is about how long an element of members is, without the base of its URL.
-const usualLink = 160
+// typicalLinkSize is about how long an element of members is, without the base of its URL.
+const typicalLinkSize = 160
 
 // splice writes, ids needing no escape (directory.ValidateSCIMID), {"id":…,"meta":…,"groups":…, and then the stored document after its brace.
 func (v *view) splice(out []byte, r *record, members bool) []byte {
-	id := v.idOf(r)
+	id := v.scimID(r)
 	out = append(out, `{"id":"`...)
 	out = append(out, id...)
 	out = append(out, `","meta":{"resourceType":"`...)
@@ -100,7 +100,7 @@ func (v *view) splice(out []byte, r *record, members bool) []byte {
 	case r.kind == Users:
 		out = v.spliceGroups(out, r)
 	case members:
-		out = slices.Grow(out, len(r.links)*(len(v.base)+usualLink))
+		out = slices.Grow(out, len(r.links)*(len(v.base)+typicalLinkSize))
 		out = append(out, `"members":[`...)
 		out = v.appendLinks(out, v.members(r), "")
 		out = append(out, `],`...)
@@ -115,12 +115,12 @@ func (v *view) splice(out []byte, r *record, members bool) []byte {
 }
 
 func (v *view) spliceGroups(out []byte, r *record) []byte {
-	var few [16]directory.Number
-	direct := slices.AppendSeq(few[:0], v.GroupsOf(r.number))
+	var buf [16]directory.Number
+	direct := slices.AppendSeq(buf[:0], v.GroupsOf(r.number))
 	mark := len(out)
 	out = append(out, `"groups":[`...)
 	start := len(out)
-	out = v.appendLinks(out, linked(v.Organization, slices.Values(direct), numberedGroup), "direct")
+	out = v.appendLinks(out, resolveNumbers(v.Organization, slices.Values(direct), findGroupByNumber), "direct")
 	if len(out) == start {
 		return out[:mark] // none that is shown
 	}
@@ -136,11 +136,11 @@ func (v *view) members(r *record) iter.Seq[record] {
 	if r.isNew() || r.links != nil {
 		return slices.Values(r.links)
 	}
-	return linked(v.Organization, v.MembersOf(r.number), numbered)
+	return resolveNumbers(v.Organization, v.MembersOf(r.number), findByNumber)
 }
 
-// linked are the visible records behind the numbers of one side of a membership.
-func linked(o *state.Organization, numbers iter.Seq[directory.Number], find func(*state.Organization, directory.Number) (record, bool)) iter.Seq[record] {
+// resolveNumbers are the visible records behind the numbers of one side of a membership.
+func resolveNumbers(o *state.Organization, numbers iter.Seq[directory.Number], find func(*state.Organization, directory.Number) (record, bool)) iter.Seq[record] {
 	return func(yield func(record) bool) {
 		for n := range numbers {
 			if r, ok := find(o, n); ok && !yield(r) {
@@ -158,7 +158,7 @@ func (v *view) appendLinks(out []byte, records iter.Seq[record], label string) [
 			out = append(out, ',')
 		}
 		first = false
-		id := v.idOf(&r)
+		id := v.scimID(&r)
 		out = append(out, `{"value":"`...)
 		out = append(out, id...)
 		out = append(out, `","$ref":"`...)
@@ -170,7 +170,7 @@ func (v *view) appendLinks(out []byte, records iter.Seq[record], label string) [
 			out = append(out, label...)
 		}
 		out = append(out, `","display":`...)
-		out = schema.AppendString(out, r.name())
+		out = schema.AppendString(out, r.display())
 		out = append(out, '}')
 	}
 	return out
@@ -188,7 +188,7 @@ func (v *view) appendLocation(out []byte, r *record, id string) []byte {
 }
 
 func (v *view) location(r *record) string {
-	return string(v.appendLocation(make([]byte, 0, 256), r, v.idOf(r)))
+	return string(v.appendLocation(make([]byte, 0, 256), r, v.scimID(r)))
 }
 
 // maxIndirect bounds the groups that are looked at for indirect memberships.
@@ -196,7 +196,7 @@ const maxIndirect = 1000
 
 // indirectGroups are the groups that contain others, nearest first. Cycles end where they began.
 func indirectGroups(o *state.Organization, direct []directory.Number) []record {
-	if !slices.ContainsFunc(direct, o.InGroup) {
+	if !slices.ContainsFunc(direct, o.InAnyGroup) {
 		return nil
 	}
 	queue := slices.Clone(direct)
@@ -206,7 +206,7 @@ func indirectGroups(o *state.Organization, direct []directory.Number) []record {
 	}
 	var found []record
 	for i := 0; i < len(queue) && i < maxIndirect; i++ {
-		if r, ok := numberedGroup(o, queue[i]); ok && i >= len(direct) {
+		if r, ok := findGroupByNumber(o, queue[i]); ok && i >= len(direct) {
 			found = append(found, r)
 		}
 		for n := range o.GroupsOf(queue[i]) {
@@ -219,23 +219,23 @@ func indirectGroups(o *state.Organization, direct []directory.Number) []record {
 	return found
 }
 
-// object decodes a resource and adds the parts that are kept elsewhere, where they are wanted: meta, groups, members.
-func (v *view) object(r *record, wants func(attribute string) bool) (schema.Object, error) {
-	o, err := schema.Decode(v.types.of[r.kind], []byte(r.text()))
+// toObject decodes a resource and adds the parts that are kept elsewhere, where they are wanted: meta, groups, members.
+func (v *view) toObject(r *record, wants func(attribute string) bool) (schema.Object, error) {
+	o, err := schema.Decode(v.types.byKind[r.kind], []byte(r.storedJSON()))
 	if err != nil {
 		return nil, err
 	}
-	v.add(o, r, "id")
+	v.addAttribute(o, r, "id")
 	for _, name := range [...]string{"meta", "groups", "members"} {
-		if isApart(r.kind, name) && wants(name) {
-			v.add(o, r, name)
+		if isStoredSeparately(r.kind, name) && wants(name) {
+			v.addAttribute(o, r, name)
 		}
 	}
 	return o, nil
 }
 
-// isApart reports whether the ledger has an attribute beside the document, or also there.
-func isApart(kind Kind, name string) bool {
+// isStoredSeparately reports whether the ledger has an attribute beside the document, or also there.
+func isStoredSeparately(kind Kind, name string) bool {
 	switch name {
 	case "id", "meta", "externalId":
 		return true
@@ -247,13 +247,13 @@ func isApart(kind Kind, name string) bool {
 	return false
 }
 
-// add puts an attribute that is apart into a resource, if the resource has it.
-func (v *view) add(o schema.Object, r *record, name string) {
+// addAttribute puts an attribute that is apart into a resource, if the resource has it.
+func (v *view) addAttribute(o schema.Object, r *record, name string) {
 	switch name {
 	case "id":
-		o[name] = v.idOf(r)
+		o[name] = v.scimID(r)
 	case "meta":
-		o[name] = v.meta(r)
+		o[name] = v.metaObject(r)
 	case "externalId":
 		if id := r.externalID(); id != "" {
 			o[name] = id
@@ -265,20 +265,20 @@ func (v *view) add(o schema.Object, r *record, name string) {
 	case "displayName":
 		o[name] = r.group.DisplayName
 	case "members":
-		o[name] = v.links(v.members(r), "")
+		o[name] = v.linkObjects(v.members(r), "")
 	case "groups":
 		if r.isNew() {
 			return
 		}
 		direct := slices.Collect(v.GroupsOf(r.number))
-		if links := v.links(linked(v.Organization, slices.Values(direct), numberedGroup), "direct"); len(links) > 0 {
-			indirect := v.links(slices.Values(indirectGroups(v.Organization, direct)), "indirect")
+		if links := v.linkObjects(resolveNumbers(v.Organization, slices.Values(direct), findGroupByNumber), "direct"); len(links) > 0 {
+			indirect := v.linkObjects(slices.Values(indirectGroups(v.Organization, direct)), "indirect")
 			o[name] = append(links, indirect...)
 		}
 	}
 }
 
-func (v *view) meta(r *record) schema.Object {
+func (v *view) metaObject(r *record) schema.Object {
 	return schema.Object{
 		"resourceType": r.kind.String(),
 		"created":      string(appendTime(nil, r.created)),
@@ -288,17 +288,17 @@ func (v *view) meta(r *record) schema.Object {
 	}
 }
 
-func (v *view) links(records iter.Seq[record], label string) []any {
+func (v *view) linkObjects(records iter.Seq[record], label string) []any {
 	list := []any{}
 	for r := range records {
-		list = append(list, v.link(&r, label))
+		list = append(list, v.linkObject(&r, label))
 	}
 	return list
 }
 
-func (v *view) link(r *record, label string) schema.Object {
+func (v *view) linkObject(r *record, label string) schema.Object {
 	if label == "" {
 		label = r.kind.String()
 	}
-	return schema.Object{"value": v.idOf(r), "$ref": v.location(r), "type": label, "display": r.name()}
+	return schema.Object{"value": v.scimID(r), "$ref": v.location(r), "type": label, "display": r.display()}
 }

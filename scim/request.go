@@ -23,54 +23,54 @@ type request struct {
 	note      directory.SyncNote // rides in the command of a write
 
 	// What a failure is told with.
-	id    string
-	name  string
-	body  content
-	known *types              // that the request saw last
-	seen  *state.Organization // likewise; nil: it took no view
+	id               string
+	name             string
+	body             requestBody
+	lastTypes        *resourceTypes      // that the request saw last
+	lastOrganization *state.Organization // likewise; nil: it took no view
 }
 
-// begin is how every operation begins.
-func (e *Engine) begin(a Actor, method directory.SyncMethod, operation string, kind Kind) request {
+// newRequest is how every operation begins.
+func (e *Engine) newRequest(a Actor, method directory.SyncMethod, operation string, kind Kind) request {
 	return request{
 		Engine: e, Actor: a, dialect: e.dialect(a.Profile), kind: kind, operation: operation,
-		note: directory.SyncNote{Method: method, Request: a.RequestID, Client: a.Client}, known: a.types,
+		note: directory.SyncNote{Method: method, Request: a.RequestID, Client: a.Client}, lastTypes: a.types,
 	}
 }
 
-// end is how every operation ends; it is deferred with the addresses of what the operation returns.
-func (r *request) end(answer *Response, err *error) {
-	answer.Quirks = r.quirks
-	r.Metrics.done(r.kind, r.operation, answer, *err)
-	r.tell(answer, *err)
+// finish is how every operation ends; it is deferred with the addresses of what the operation returns.
+func (r *request) finish(resp *Response, err *error) {
+	resp.Quirks = r.quirks
+	r.Metrics.countOperation(r.kind, r.operation, resp, *err)
+	r.recordOutcome(resp, *err)
 }
 
-// tell lets the sync log know of what no write carries: a failure, and a request that changed nothing while what it named was
+// recordOutcome lets the sync log know of what no write carries: a failure, and a request that changed nothing while what it named was
 // left out.
-func (r *request) tell(answer *Response, err error) {
-	r.noteQuirks()
+func (r *request) recordOutcome(resp *Response, err error) {
+	r.copyQuirksToNote()
 	switch {
 	case err != nil:
-		r.fail(err)
-	case answer.NoOp && r.passedOver():
-		r.Recorder.Add(r.Organization, r.row())
+		r.recordFailure(err)
+	case resp.NoOp && r.hasIgnoredInput():
+		r.Recorder.Add(r.Organization, r.syncRow())
 	}
 }
 
-// passedOver reports whether the request had something that could have changed more. A PUT says of many lists that they have no
+// hasIgnoredInput reports whether the request had something that could have changed more. A PUT says of many lists that they have no
 // value; a PATCH names what is to change.
-func (r *request) passedOver() bool {
+func (r *request) hasIgnoredInput() bool {
 	return len(r.note.LeftOut) > 0 ||
 		r.note.Method == directory.SyncPatch && slices.Contains(r.note.Quirks, schema.LabelsOnly.Name())
 }
 
-// noteQuirks says in the note what was tolerated, and what was left out by that.
-func (r *request) noteQuirks() {
+// copyQuirksToNote says in the note what was tolerated, and what was left out by that.
+func (r *request) copyQuirksToNote() {
 	r.note.Quirks, r.note.LeftOut = nil, nil
 	for _, c := range r.quirks {
-		r.note.Quirks = appendNew(r.note.Quirks, c.Name())
-		if c.LeavesOut() && r.level >= command.ThirdLevel {
-			r.note.LeftOut = appendNew(r.note.LeftOut, c.Path)
+		r.note.Quirks = appendUnique(r.note.Quirks, c.Name())
+		if c.IsOmission() && r.level >= command.ThirdLevel {
+			r.note.LeftOut = appendUnique(r.note.LeftOut, c.Path)
 		}
 	}
 }
@@ -80,24 +80,24 @@ func (r *request) tolerate(t schema.Quirk, path string) bool {
 	if !r.dialect.Allows(t) {
 		return false
 	}
-	r.quirks.Note(t, path)
+	r.quirks.Record(t, path)
 	return true
 }
 
-// look returns the organization as of a view that is at least so fresh.
-func (r *request) look(ctx context.Context, f state.Freshness) (view, error) {
+// loadView returns the organization as of a view that is at least so fresh.
+func (r *request) loadView(ctx context.Context, f state.Freshness) (view, error) {
 	v, err := r.Viewer.View(ctx, f)
 	if err != nil {
 		return view{}, err
 	}
 	o, ok := v.Organization(r.Organization)
 	if !ok {
-		return view{}, unauthenticated("")
+		return view{}, unauthenticatedError("")
 	}
-	r.seen = o
-	t, err := r.workshop.types.get(o)
+	r.lastOrganization = o
+	t, err := r.sharedState.types.get(o)
 	if err == nil {
-		r.known = t
+		r.lastTypes = t
 	}
 	return view{r.Base(r.Organization), t, o}, err
 }
@@ -107,13 +107,13 @@ func (r *request) actorName() string { return "token:" + string(r.Token) }
 
 // propose puts a write through the log, with what the sync log tells of it.
 func (r *request) propose(ctx context.Context, p command.Payload) (command.Result, error) {
-	r.noteQuirks()
+	r.copyQuirksToNote()
 	note := r.note
 	return r.send(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Note: &note, Payload: p})
 }
 
-// prepare is propose for what is only part of a write, of which the sync log tells nothing.
-func (r *request) prepare(ctx context.Context, p command.Payload) error {
+// proposePart is propose for what is only part of a write, of which the sync log tells nothing.
+func (r *request) proposePart(ctx context.Context, p command.Payload) error {
 	_, err := r.send(ctx, command.Command{Organization: r.Organization, Actor: r.actorName(), Payload: p})
 	return err
 }
@@ -126,24 +126,24 @@ func (r *request) send(ctx context.Context, c command.Command) (command.Result, 
 	return result, err
 }
 
-func appendNew(list []string, name string) []string {
-	for _, have := range list {
-		if have == name {
+func appendUnique(list []string, name string) []string {
+	for _, existing := range list {
+		if existing == name {
 			return list
 		}
 	}
 	return append(list, name)
 }
 
-// content is the body of a write: as it came, or decoded already because it is part of a Bulk request.
-type content struct {
+// requestBody is the body of a write: as it came, or decoded already because it is part of a Bulk request.
+type requestBody struct {
 	raw     []byte
 	value   any
 	decoded bool
 }
 
-// resource reads the body of a POST or PUT.
-func (c content) resource(rt *schema.ResourceType, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
+// parseResource reads the body of a POST or PUT.
+func (c requestBody) parseResource(rt *schema.ResourceType, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
 	if !c.decoded {
 		v, err := schema.DecodeJSON(c.raw)
 		if err != nil {
@@ -154,8 +154,8 @@ func (c content) resource(rt *schema.ResourceType, d schema.Dialect) (schema.Obj
 	return patch.Read(rt, c.value, d)
 }
 
-// document reads the body of a PATCH.
-func (c content) document(rt *schema.ResourceType, d schema.Dialect) (*patch.Document, error) {
+// parsePatch reads the body of a PATCH.
+func (c requestBody) parsePatch(rt *schema.ResourceType, d schema.Dialect) (*patch.Document, error) {
 	if c.decoded {
 		return patch.ReadDocument(rt, c.value, d)
 	}

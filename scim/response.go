@@ -63,35 +63,35 @@ func (b *buffer) free() {
 	}
 }
 
-// respond makes the buffer the body.
-func (r *Response) respond(b *buffer) { r.buffer, r.Body = b, b.bytes }
+// setBody makes the buffer the body.
+func (r *Response) setBody(b *buffer) { r.buffer, r.Body = b, b.bytes }
 
 // etag is the entity tag of a version (RFC 7644 §3.14): weak, as projections of one version differ in bytes.
-func etag(version uint64) string { return string(appendTag(make([]byte, 0, 24), version)) }
+func etag(version uint64) string { return string(appendETag(make([]byte, 0, 24), version)) }
 
-func appendTag(out []byte, version uint64) []byte {
+func appendETag(out []byte, version uint64) []byte {
 	out = append(out, 'W', '/', '"')
 	out = strconv.AppendUint(out, version, 10)
 	return append(out, '"')
 }
 
-// met refuses a write whose If-Match names another version.
-func (c Conditions) met(version uint64) error {
-	if c.IfMatch == "" || matches(c.IfMatch, version) {
+// checkIfMatch refuses a write whose If-Match names another version.
+func (c Conditions) checkIfMatch(version uint64) error {
+	if c.IfMatch == "" || matchesETag(c.IfMatch, version) {
 		return nil
 	}
-	return &Fault{Status: statusPreconditionFailed,
-		Detail: "the resource has changed: it is at version " + etag(version) + ", and If-Match wants " + cutTag(c.IfMatch)}
+	return &Error{Status: statusPreconditionFailed,
+		Detail: "the resource has changed: it is at version " + etag(version) + ", and If-Match wants " + describeTags(c.IfMatch)}
 }
 
-// cutTag returns the beginning of a header's list of tags, which has quotes of its own.
-func cutTag(header string) string {
-	const enough = 64
-	if strings.ContainsFunc(header, unprintable) {
+// describeTags returns the beginning of a header's list of tags, which has quotes of its own.
+func describeTags(header string) string {
+	const maxLength = 64
+	if strings.ContainsFunc(header, isUnprintable) {
 		return "another"
 	}
-	if len(header) > enough {
-		return header[:enough] + "…"
+	if len(header) > maxLength {
+		return header[:maxLength] + "…"
 	}
 	return header
 }
@@ -107,7 +107,7 @@ func (c Conditions) prefers(preference string) bool {
 	return false
 }
 
-// matches reports whether a header's list of tags has a version.
-func matches(header string, version uint64) bool {
-	return text.NamesTag(header, strconv.FormatUint(version, 10))
+// matchesETag reports whether a header's list of tags has a version.
+func matchesETag(header string, version uint64) bool {
+	return text.MatchesETag(header, strconv.FormatUint(version, 10))
 }

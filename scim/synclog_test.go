@@ -15,39 +15,39 @@ import (
 	"domicile/scim/synclog"
 )
 
-// rows returns the sync log, oldest first, with what the recorder has.
-func (w *world) rows(t testing.TB) []directory.SyncRow {
+// syncRows returns the sync log, oldest first, with what the recorder has.
+func (w *testEnv) syncRows(t testing.TB) []directory.SyncRow {
 	t.Helper()
 	w.Recorder.Flush(t.Context())
 	var rows []directory.SyncRow
-	for row := range w.organizationNow().SyncLog() {
+	for row := range w.currentOrganization().SyncLog() {
 		rows = append(rows, *row)
 	}
 	slices.Reverse(rows)
 	return rows
 }
 
-// logged is a world whose failures are written down, and whose requests have an id and a client.
-func logged(t testing.TB) *world {
+// newTestEnvWithRecorder is a world whose failures are written down, and whose requests have an id and a client.
+func newTestEnvWithRecorder(t testing.TB) *testEnv {
 	t.Helper()
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.Recorder = synclog.NewRecorder(w.ledger, w.Now, nil)
 	w.actor.RequestID, w.actor.Client = "request-1", "Okta SCIM Client 1.0.0"
 	return w
 }
 
 // Every write that changes something is one row, in the command that writes; no-ops and reads are none.
-func TestSyncLog_writes(t *testing.T) {
-	w := logged(t)
+func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
+	w := newTestEnvWithRecorder(t)
 	id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":"anna","password":"secret-1","nickName":"n","active":"True"}`, userURN))
 	w.patch(t, scim.Users, id, `{"op":"Replace","path":"title","value":"Boss"},{"op":"replace","path":"password","value":"secret-2"}`)
 	w.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"Boss"}`) // nothing new
-	if _, err := w.replace(scim.Users, id, user("anna"), scim.Conditions{}); err != nil {
+	if _, err := w.replace(scim.Users, id, userJSON("anna"), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
-	g := w.create(t, scim.Groups, group("team", id))
+	g := w.create(t, scim.Groups, groupJSON("team", id))
 	w.patch(t, scim.Groups, g, `{"op":"remove","path":"members","value":[{"value":"`+id+`"}]},{"op":"replace","path":"displayName","value":"crew"}`)
-	w.list(t, scim.Users, filterOf(`title eq "x"`))
+	w.list(t, scim.Users, filterQuery(`title eq "x"`))
 	if _, err := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestSyncLog_writes(t *testing.T) {
 			`[{"op":"remove","path":"members[value eq \"` + id + `\"]"},{"op":"replace","path":"displayName","value":"crew"}]`},
 		{directory.SyncDelete, "User", "anna", nil, nil, ""},
 	}
-	rows := w.rows(t)
+	rows := w.syncRows(t)
 	if len(rows) != len(want) {
 		t.Fatalf("%d rows: %+v", len(rows), rows)
 	}
@@ -85,10 +85,10 @@ func TestSyncLog_writes(t *testing.T) {
 }
 
 // What no schema and no directory has is left out, and named: in the row of the write, or of the PATCH that did nothing else.
-func TestSyncLog_leftOut(t *testing.T) {
-	w := logged(t)
+func TestSyncLog_listsIgnoredInput(t *testing.T) {
+	w := newTestEnvWithRecorder(t)
 	id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":"anna","shoeSize":43,"emails":[{"value":"a@x","colour":"red"}]}`, userURN))
-	w.create(t, scim.Groups, group("crew", id, "nobody"))
+	w.create(t, scim.Groups, groupJSON("crew", id, "nobody"))
 	long := "urn:example:params:scim:schemas:extension:somebody-else:and-a-very-long-name:2.0:User"
 	w.patch(t, scim.Users, id, `{"op":"replace","value":{"`+long+`":{"Hat":1},"`+long+`:Hat":1,"`+userURN+`Shoe":1,"`+schema.EnterpriseURN+`":{"Glove":1},"EMAILS":[{"value":"a@x","Colour":1},{"value":"b@x","Colour":2}]}}`)
 	w.patch(t, scim.Users, id, `{"op":"replace","value":{"hatSize":"L"}}`)
@@ -98,7 +98,7 @@ func TestSyncLog_leftOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, r := range w.rows(t) {
+	for _, r := range w.syncRows(t) {
 		got = append(got, fmt.Sprint(r.Method, " ", r.Name, " ", r.Changed, " ", r.LeftOut, " ", r.Quirks))
 	}
 	want := []string{
@@ -112,31 +112,31 @@ func TestSyncLog_leftOut(t *testing.T) {
 }
 
 // What was refused is a row, with the body that was sent; what says nothing about the request is none.
-func TestSyncLog_failures(t *testing.T) {
-	w := logged(t)
-	id := w.create(t, scim.Users, user("anna"))
-	bad := func(_ scim.Response, err error) {
+func TestSyncLog_recordsRejectedRequests(t *testing.T) {
+	w := newTestEnvWithRecorder(t)
+	id := w.create(t, scim.Users, userJSON("anna"))
+	wantRejected := func(_ scim.Response, err error) {
 		t.Helper()
 		if err == nil {
 			t.Error("it was accepted")
 		}
 	}
-	bad(w.Create(t.Context(), w.actor, scim.Users, []byte(`{"schemas":["`+userURN+`"],"userName":"ANNA","password":"secret-1"}`), scim.Query{}))
-	bad(w.Create(t.Context(), w.actor, scim.Users, []byte(`{"userName":`), scim.Query{}))
-	bad(w.tryPatch(scim.Users, id, `{"op":"replace","path":"password","value":"secret-2"},{"op":"replace","path":"active","value":"perhaps"}`, scim.Conditions{}))
-	bad(w.tryPatch(scim.Users, id, `{"op":"add","path":"title","value":"x"}`, scim.Conditions{IfMatch: `W/"1"`}))
-	bad(w.replace(scim.Users, "nobody", user("x"), scim.Conditions{}))
-	bad(w.Delete(t.Context(), w.actor, scim.Groups, "nobody", scim.Conditions{}))
-	bad(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `userName eq "a" or`, HasFilter: true}))
-	bad(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `password eq "secret-3"`, HasFilter: true}))
-	bad(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `title eq "x" "password secret-4"`, HasFilter: true}))
-	bad(w.Get(t.Context(), w.actor, scim.Users, "nobody", scim.Query{}, scim.Conditions{})) // asked to find out
-	_ = w.Refused(w.actor, "POST", "/Users", &scim.Fault{Status: 415, Detail: "send JSON"})
-	_ = w.Refused(w.actor, "HEAD", "/Users/1", &scim.Fault{Status: 404, Detail: "not here"})
-	_ = w.Refused(w.actor, "PUT", "/Groups/1", &scim.Fault{Status: 429, Detail: "slowly"})
-	w.ledger.Cut(true)
-	bad(w.replace(scim.Users, id, user("x"), scim.Conditions{}))
-	w.ledger.Cut(false)
+	wantRejected(w.Create(t.Context(), w.actor, scim.Users, []byte(`{"schemas":["`+userURN+`"],"userName":"ANNA","password":"secret-1"}`), scim.Query{}))
+	wantRejected(w.Create(t.Context(), w.actor, scim.Users, []byte(`{"userName":`), scim.Query{}))
+	wantRejected(w.tryPatch(scim.Users, id, `{"op":"replace","path":"password","value":"secret-2"},{"op":"replace","path":"active","value":"perhaps"}`, scim.Conditions{}))
+	wantRejected(w.tryPatch(scim.Users, id, `{"op":"add","path":"title","value":"x"}`, scim.Conditions{IfMatch: `W/"1"`}))
+	wantRejected(w.replace(scim.Users, "nobody", userJSON("x"), scim.Conditions{}))
+	wantRejected(w.Delete(t.Context(), w.actor, scim.Groups, "nobody", scim.Conditions{}))
+	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `userName eq "a" or`, HasFilter: true}))
+	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `password eq "secret-3"`, HasFilter: true}))
+	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `title eq "x" "password secret-4"`, HasFilter: true}))
+	wantRejected(w.Get(t.Context(), w.actor, scim.Users, "nobody", scim.Query{}, scim.Conditions{})) // asked to find out
+	_ = w.RecordRejection(w.actor, "POST", "/Users", &scim.Error{Status: 415, Detail: "send JSON"})
+	_ = w.RecordRejection(w.actor, "HEAD", "/Users/1", &scim.Error{Status: 404, Detail: "not here"})
+	_ = w.RecordRejection(w.actor, "PUT", "/Groups/1", &scim.Error{Status: 429, Detail: "slowly"})
+	w.ledger.SetUnavailable(true)
+	wantRejected(w.replace(scim.Users, id, userJSON("x"), scim.Conditions{}))
+	w.ledger.SetUnavailable(false)
 
 	want := []string{
 		`409 uniqueness POST User//ANNA {"password":"(not kept)","schemas":["` + userURN + `"],"userName":"ANNA"}`,
@@ -152,7 +152,7 @@ func TestSyncLog_failures(t *testing.T) {
 		`400 invalidFilter GET User//  `,
 		`415  POST User// `,
 	}
-	rows := w.rows(t)[1:]
+	rows := w.syncRows(t)[1:]
 	if len(rows) != len(want) {
 		t.Errorf("%d rows, want %d", len(rows), len(want))
 	}
@@ -174,16 +174,16 @@ func TestSyncLog_failures(t *testing.T) {
 }
 
 // Of a Bulk request each operation is a row of its own.
-func TestSyncLog_bulk(t *testing.T) {
-	w := logged(t)
-	w.bulk(t,
-		post("Users", "a", user("anna")),
-		post("Users", "b", `{"schemas":["`+userURN+`"],"userName":"Anna","password":"secret-1"}`),
+func TestSyncLog_recordsEachBulkOperation(t *testing.T) {
+	w := newTestEnvWithRecorder(t)
+	w.sendBulk(t,
+		bulkPost("Users", "a", userJSON("anna")),
+		bulkPost("Users", "b", `{"schemas":["`+userURN+`"],"userName":"Anna","password":"secret-1"}`),
 		`{"method":"PATCH","path":"/Users/bulkId:a","data":{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"add","path":"title","value":"T"}]}}`,
 		`{"method":"DELETE","path":"/Printers/1"}`,
 	)
 	var got []string
-	for _, r := range w.rows(t) {
+	for _, r := range w.syncRows(t) {
 		got = append(got, fmt.Sprintf("%s %s %s %d", r.Method, r.Resource, r.Name, r.Status))
 		if text := fmt.Sprintf("%+v", r); strings.Contains(text, "secret-") {
 			t.Error(text)
@@ -197,38 +197,38 @@ func TestSyncLog_bulk(t *testing.T) {
 
 // A dry run answers as the request would be, tells what it would do, and does nothing.
 func TestDryRun(t *testing.T) {
-	w := logged(t)
-	a, b := w.create(t, scim.Users, user("anna")), w.create(t, scim.Users, user("bert"))
-	g := w.create(t, scim.Groups, group("team", a))
-	before, seq := len(w.rows(t)), w.ledger.FSM.View().Seq()
-	patchOf := func(operations string) string {
+	w := newTestEnvWithRecorder(t)
+	a, b := w.create(t, scim.Users, userJSON("anna")), w.create(t, scim.Users, userJSON("bert"))
+	g := w.create(t, scim.Groups, groupJSON("team", a))
+	before, seq := len(w.syncRows(t)), w.ledger.FSM.View().Seq()
+	patchBody := func(operations string) string {
 		return `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + operations + `]}`
 	}
 	for name, c := range map[string]struct {
-		trial   api.ScimTrial
+		request api.ScimTrial
 		status  int
 		body    string // part of it
 		effects string
 	}{
-		"create": {api.ScimTrial{Method: "POST", Path: "/Users", Body: []byte(user("new"))}, 201, `"userName":"new"`, "POST User/new true [] [] []"},
-		"taken":  {api.ScimTrial{Method: "POST", Path: "Users", Body: []byte(user("ANNA"))}, 409, "uniqueness", ""},
-		"patch": {api.ScimTrial{Method: "PATCH", Path: "/Users/" + a, Body: []byte(patchOf(`{"op":"Add","path":"title","value":"T"}`))}, 200, `"title":"T"`,
+		"create": {api.ScimTrial{Method: "POST", Path: "/Users", Body: []byte(userJSON("new"))}, 201, `"userName":"new"`, "POST User/new true [] [] []"},
+		"taken":  {api.ScimTrial{Method: "POST", Path: "Users", Body: []byte(userJSON("ANNA"))}, 409, "uniqueness", ""},
+		"patch": {api.ScimTrial{Method: "PATCH", Path: "/Users/" + a, Body: []byte(patchBody(`{"op":"Add","path":"title","value":"T"}`))}, 200, `"title":"T"`,
 			"PATCH User/anna true [title] [] []"},
-		"no-op":   {api.ScimTrial{Method: "PATCH", Path: "/Users/" + a, Body: []byte(patchOf(`{"op":"add","path":"active","value":true}`))}, 200, "anna", ""},
-		"members": {api.ScimTrial{Method: "PUT", Path: "/Groups/" + g, Body: []byte(group("crew", b))}, 200, b, "PUT Group/crew true [displayName members] [" + b + "] [" + a + "]"},
+		"no-op":   {api.ScimTrial{Method: "PATCH", Path: "/Users/" + a, Body: []byte(patchBody(`{"op":"add","path":"active","value":true}`))}, 200, "anna", ""},
+		"members": {api.ScimTrial{Method: "PUT", Path: "/Groups/" + g, Body: []byte(groupJSON("crew", b))}, 200, b, "PUT Group/crew true [displayName members] [" + b + "] [" + a + "]"},
 		"delete":  {api.ScimTrial{Method: "DELETE", Path: "/Users/" + a}, 204, "", "DELETE User/anna true [] [] []"},
 		"stale":   {api.ScimTrial{Method: "DELETE", Path: "/Users/" + a, IfMatch: `W/"0"`}, 412, "If-Match", ""},
 		"gone":    {api.ScimTrial{Method: "GET", Path: "/Users/nobody"}, 404, "nobody", ""},
-		"list":    {api.ScimTrial{Method: "GET", Path: "/Users?" + filterOf(`userName eq "bert"`)}, 200, `"totalResults":1`, ""},
+		"list":    {api.ScimTrial{Method: "GET", Path: "/Users?" + filterQuery(`userName eq "bert"`)}, 200, `"totalResults":1`, ""},
 		"root":    {api.ScimTrial{Method: "GET", Path: "/"}, 200, `"totalResults":3`, ""},
 		"search":  {api.ScimTrial{Method: "POST", Path: "/.search", Body: []byte(`{"filter":"displayName eq \"team\""}`)}, 200, `"totalResults":1`, ""},
 		"nowhere": {api.ScimTrial{Method: "GET", Path: "/Printers"}, 404, "Printers", ""},
 		"method":  {api.ScimTrial{Method: "DELETE", Path: "/Users"}, 405, "DELETE", ""},
 		"query":   {api.ScimTrial{Method: "GET", Path: "/Users?count=x"}, 400, "count", ""},
 		"bulk": {api.ScimTrial{Method: "POST", Path: "/Bulk", Body: fmt.Appendf(nil, `{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN,
-			post("Users", "n", user("new")), post("Groups", "h", group("h", "bulkId:n")))}, 200, `"201"`, "POST User/new true [] [] [] POST Group/h true [] [*] []"},
+			bulkPost("Users", "n", userJSON("new")), bulkPost("Groups", "h", groupJSON("h", "bulkId:n")))}, 200, `"201"`, "POST User/new true [] [] [] POST Group/h true [] [*] []"},
 	} {
-		got, err := w.DryRun(t.Context(), api.At{Organization: string(w.org)}, c.trial)
+		got, err := w.DryRun(t.Context(), api.Call{Organization: string(w.org)}, c.request)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -245,25 +245,25 @@ func TestDryRun(t *testing.T) {
 			t.Errorf("%s: %d %s\n%q", name, got.Status, got.Body, effects)
 		}
 	}
-	if len(w.rows(t)) != before || w.ledger.FSM.View().Seq() != seq {
+	if len(w.syncRows(t)) != before || w.ledger.FSM.View().Seq() != seq {
 		t.Error("a dry run left something behind")
 	}
-	if _, err := w.DryRun(t.Context(), api.At{Organization: "nowhere"}, api.ScimTrial{Method: "GET"}); directory.KindOf(err) != directory.KindNotFound {
+	if _, err := w.DryRun(t.Context(), api.Call{Organization: "nowhere"}, api.ScimTrial{Method: "GET"}); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("an unknown organization: %v", err)
 	}
 }
 
 // A row of the sync log can be tried again.
 func TestReplay(t *testing.T) {
-	w := logged(t)
-	id := w.create(t, scim.Users, user("anna"))
+	w := newTestEnvWithRecorder(t)
+	id := w.create(t, scim.Users, userJSON("anna"))
 	w.patch(t, scim.Users, id, `{"op":"Replace","path":"title","value":"A"}`)
-	_, _ = w.Create(t.Context(), w.actor, scim.Users, []byte(user("Anna")), scim.Query{})
+	_, _ = w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("Anna")), scim.Query{})
 	_, _ = w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `userName zz "&="`, HasFilter: true, SortBy: "title"})
 	_, _ = w.tryPatch(scim.Users, id, `{"op":"replace","path":"title","value":"B"}`, scim.Conditions{IfMatch: `W/"0"`})
-	_, _ = w.replace(scim.Users, id, user("berta"), scim.Conditions{})
+	_, _ = w.replace(scim.Users, id, userJSON("berta"), scim.Conditions{})
 	_, _ = w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{})
-	w.ledger.Must(w.org, &command.AppendSyncLog{Rows: []directory.SyncRow{
+	w.ledger.MustApply(w.org, &command.AppendSyncLog{Rows: []directory.SyncRow{
 		{SyncNote: directory.SyncNote{Method: directory.SyncRename}},
 		{Resource: "User", SyncNote: directory.SyncNote{Method: directory.SyncPut}},
 		{Resource: "User", SyncNote: directory.SyncNote{Method: directory.SyncGet}},
@@ -271,8 +271,8 @@ func TestReplay(t *testing.T) {
 	}})
 	want := []string{"POST 201", "PATCH 404", "PUT 404", "DELETE 404", "POST 201", "GET 400", "PATCH invalid", "rename invalid", "PUT invalid", "GET invalid", "PATCH invalid"}
 	var got []string
-	for _, row := range w.rows(t) {
-		r, err := w.Replay(t.Context(), api.At{Organization: string(w.org), ID: directory.Pair(row.Seq, row.Ordinal)}, api.None{})
+	for _, row := range w.syncRows(t) {
+		r, err := w.Replay(t.Context(), api.Call{Organization: string(w.org), ID: directory.FormatPair(row.Seq, row.Ordinal)}, api.None{})
 		text := fmt.Sprintf("%s %d", row.Method, r.Status)
 		if err != nil {
 			text = row.Method.String() + " " + directory.KindOf(err).String()
@@ -287,7 +287,7 @@ func TestReplay(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
-	if _, err := w.Replay(t.Context(), api.At{Organization: string(w.org), ID: directory.Pair(1<<40, 0)}, api.None{}); directory.KindOf(err) != directory.KindNotFound {
+	if _, err := w.Replay(t.Context(), api.Call{Organization: string(w.org), ID: directory.FormatPair(1<<40, 0)}, api.None{}); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("a row that is not there: %v", err)
 	}
 }

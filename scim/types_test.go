@@ -23,29 +23,29 @@ const (
 	siteURN  = "urn:example:Site"
 )
 
-// define gives an organization a schema of its own.
-func (w *world) define(t testing.TB, org directory.OrganizationID, resource, urn, attributes string) {
+// defineSchema gives an organization a schema of its own.
+func (w *testEnv) defineSchema(t testing.TB, org directory.OrganizationID, resource, urn, attributes string) {
 	t.Helper()
 	s, err := schema.ParseExtension(fmt.Appendf(nil, `{"id":%q,"name":"N","description":"D","attributes":[%s]}`, urn, attributes))
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.ledger.Must(org, &command.PutSchema{URN: urn, Resource: resource, Document: string(schema.CanonicalSchema(s))})
+	w.ledger.MustApply(org, &command.PutSchema{URN: urn, Resource: resource, Document: string(schema.CanonicalSchema(s))})
 }
 
 const (
-	badge = `{"name":"number","type":"integer","multiValued":false,"description":"d"},` +
+	badgeAttributes = `{"name":"number","type":"integer","multiValued":false,"description":"d"},` +
 		`{"name":"since","type":"dateTime","multiValued":false,"description":"d","mutability":"immutable"},` +
 		`{"name":"pin","type":"string","multiValued":false,"description":"d","mutability":"writeOnly","returned":"never"},` +
 		`{"name":"note","type":"string","multiValued":false,"description":"d","returned":"request"}`
-	desk = `{"name":"floors","type":"string","multiValued":true,"description":"d"}`
-	site = `{"name":"city","type":"string","multiValued":false,"description":"d"}`
+	deskAttributes = `{"name":"floors","type":"string","multiValued":true,"description":"d"}`
+	siteAttributes = `{"name":"city","type":"string","multiValued":false,"description":"d"}`
 )
 
 // What is emptied of an organization's own schema is gone from the stored document and from the answer, however that is said.
-func TestTypes_emptied(t *testing.T) {
-	w := newWorld(t)
-	w.define(t, w.org, "User", deskURN, desk+`,{"name":"seat","type":"complex","multiValued":true,"description":"d","subAttributes":[{"name":"value"},{"name":"type"}]}`)
+func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
+	w := newTestEnv(t)
+	w.defineSchema(t, w.org, "User", deskURN, deskAttributes+`,{"name":"seat","type":"complex","multiValued":true,"description":"d","subAttributes":[{"name":"value"},{"name":"type"}]}`)
 	full := fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"floors":["1"],"seat":[{"value":"A","type":"window"}]}}`, userURN, deskURN)
 	put := func(extension string) string {
 		return fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:%s}`, userURN, deskURN, extension)
@@ -70,7 +70,7 @@ func TestTypes_emptied(t *testing.T) {
 			} else {
 				r, err = w.tryPatch(scim.Users, id, c.body, scim.Conditions{})
 			}
-			stored, _ := w.organizationNow().User(directory.ResourceID(id))
+			stored, _ := w.currentOrganization().User(directory.ResourceID(id))
 			if err != nil || strings.Contains(string(r.Body), deskURN) || strings.Contains(stored.Attributes.Text(), deskURN) {
 				t.Errorf("%s %s: %v\nanswer %s\nstored %s", c.method, c.body, err, r.Body, stored.Attributes)
 			}
@@ -79,11 +79,11 @@ func TestTypes_emptied(t *testing.T) {
 }
 
 // An organization's own schemas are attributes like any other, and nobody else's.
-func TestTypes_ownSchemas(t *testing.T) {
-	w := logged(t)
-	w.define(t, w.org, "User", badgeURN, badge)
-	w.define(t, w.org, "User", deskURN, desk)
-	w.define(t, w.org, "Group", siteURN, site)
+func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
+	w := newTestEnvWithRecorder(t)
+	w.defineSchema(t, w.org, "User", badgeURN, badgeAttributes)
+	w.defineSchema(t, w.org, "User", deskURN, deskAttributes)
+	w.defineSchema(t, w.org, "Group", siteURN, siteAttributes)
 	body := fmt.Sprintf(`{"schemas":[%q,%q,%q],"userName":"anna",%[2]q:{"number":7,"since":"2020-01-01T00:00:00Z","pin":"secret-pin","note":"hush"},%[3]q:{"floors":["1","2"]}}`,
 		userURN, badgeURN, deskURN)
 	id := w.create(t, scim.Users, body)
@@ -108,35 +108,35 @@ func TestTypes_ownSchemas(t *testing.T) {
 		`userName eq "anna" and ` + badgeURN + `:number eq 7`:   1,
 		`userName eq "anna" and not (` + badgeURN + `:note pr)`: 0,
 	} {
-		if page := w.list(t, scim.Users, filterOf(filter)); page.TotalResults != want {
+		if page := w.list(t, scim.Users, filterQuery(filter)); page.TotalResults != want {
 			t.Errorf("%s finds %d, want %d", filter, page.TotalResults, want)
 		}
 	}
-	if page := w.list(t, scim.Groups, filterOf(siteURN+`:city sw "be"`)); page.TotalResults != 1 {
+	if page := w.list(t, scim.Groups, filterQuery(siteURN+`:city sw "be"`)); page.TotalResults != 1 {
 		t.Error("the group is not found")
 	}
 	w.patch(t, scim.Users, id, `{"op":"add","path":"`+deskURN+`:floors","value":["3"]},{"op":"replace","value":{"`+badgeURN+`":{"number":8,"pin":"secret-pin"}}}`)
-	if page := w.list(t, scim.Users, filterOf(deskURN+`:floors eq "3" and `+badgeURN+`:number eq 8`)); page.TotalResults != 1 {
+	if page := w.list(t, scim.Users, filterQuery(deskURN+`:floors eq "3" and `+badgeURN+`:number eq 8`)); page.TotalResults != 1 {
 		t.Error("the PATCH is lost")
 	}
 	w.patch(t, scim.Groups, g, `{"op":"remove","path":"`+siteURN+`"}`)
-	if page := w.list(t, scim.Groups, filterOf(siteURN+`:city pr`)); page.TotalResults != 0 {
+	if page := w.list(t, scim.Groups, filterQuery(siteURN+`:city pr`)); page.TotalResults != 0 {
 		t.Error("the removal is lost")
 	}
 
 	// A PUT that does not know the schema takes its values away, but for what is immutable.
-	if _, err := w.replace(scim.Users, id, user("anna"), scim.Conditions{}); err != nil {
+	if _, err := w.replace(scim.Users, id, userJSON("anna"), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
-	if page := w.list(t, scim.Users, filterOf(badgeURN+`:since pr and not (`+badgeURN+`:number pr)`)); page.TotalResults != 1 {
+	if page := w.list(t, scim.Users, filterQuery(badgeURN+`:since pr and not (`+badgeURN+`:number pr)`)); page.TotalResults != 1 {
 		t.Error("the immutable value did not stay, or the others did")
 	}
 	_, err = w.replace(scim.Users, id, fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"since":"2021-01-01T00:00:00Z","pin":"secret-pin"}}`, userURN, badgeURN), scim.Conditions{})
-	wantFault(t, err, 400, "mutability")
+	wantError(t, err, 400, "mutability")
 	_, err = w.Create(t.Context(), w.actor, scim.Users, []byte(strings.Replace(body, `7`, `"seven"`, 1)), scim.Query{})
-	wantFault(t, err, 400, "invalidValue")
+	wantError(t, err, 400, "invalidValue")
 
-	for _, row := range w.rows(t) {
+	for _, row := range w.syncRows(t) {
 		if text := fmt.Sprintf("%+v", row); strings.Contains(text, "secret-pin") {
 			t.Errorf("the sync log has a secret: %s", text)
 		}
@@ -146,19 +146,19 @@ func TestTypes_ownSchemas(t *testing.T) {
 	}
 
 	// Another organization knows nothing of it.
-	other, token := w.organization(t, directory.ProfileStrict)
-	actor, err := w.Authenticate(t.Context(), other, bearer(token))
+	other, token := w.createOrganization(t, directory.ProfileStrict)
+	actor, err := w.Authenticate(t.Context(), other, bearerCaller(token))
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = w.List(t.Context(), actor, scim.Users, scim.Query{Filter: badgeURN + ":number eq 7", HasFilter: true})
-	wantFault(t, err, 400, "invalidFilter")
+	wantError(t, err, 400, "invalidFilter")
 }
 
 // Discovery shows an organization's schemas to those who have a token of it.
-func TestTypes_discovery(t *testing.T) {
-	w := newWorld(t)
-	w.define(t, w.org, "User", badgeURN, badge)
+func TestCustomSchemas_requireTokenForDiscovery(t *testing.T) {
+	w := newTestEnv(t)
+	w.defineSchema(t, w.org, "User", badgeURN, badgeAttributes)
 	for _, c := range []struct {
 		actor scim.Actor
 		want  bool
@@ -181,13 +181,13 @@ func TestTypes_discovery(t *testing.T) {
 	}
 }
 
-// lagging is a node that applies late: what it knows by itself is old, what is confirmed is new.
-type lagging struct {
+// laggingViewer is a node that applies late: what it knows by itself is old, what is confirmed is new.
+type laggingViewer struct {
 	*fsmtest.Ledger
 	old *state.View
 }
 
-func (l *lagging) View(ctx context.Context, f state.Freshness) (*state.View, error) {
+func (l *laggingViewer) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	if !f.IsConfirmed() && f.Seq() == 0 {
 		return l.old, nil
 	}
@@ -195,22 +195,22 @@ func (l *lagging) View(ctx context.Context, f state.Freshness) (*state.View, err
 }
 
 // A schema that was defined on another node a moment ago is known to every request that names it.
-func TestTypes_definedElsewhere(t *testing.T) {
-	w := newWorld(t)
-	w.Engine.Viewer = &lagging{w.ledger, w.ledger.FSM.View()}
-	w.define(t, w.org, "User", badgeURN, badge)
-	actor, err := w.Authenticate(t.Context(), w.org, bearer(w.token))
+func TestCustomSchemas_workOnLaggingNode(t *testing.T) {
+	w := newTestEnv(t)
+	w.Engine.Viewer = &laggingViewer{w.ledger, w.ledger.FSM.View()}
+	w.defineSchema(t, w.org, "User", badgeURN, badgeAttributes)
+	actor, err := w.Authenticate(t.Context(), w.org, bearerCaller(w.token))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, profile := range []directory.Profile{directory.ProfileInterop, directory.ProfileStrict} {
 		w.actor, w.actor.Profile = actor, profile
 		id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q,%q],"userName":%q,%[2]q:{"number":1}}`, userURN, badgeURN, profile))
-		if page := w.list(t, scim.Users, filterOf(badgeURN+`:number eq 1`)); page.TotalResults != 1 {
+		if page := w.list(t, scim.Users, filterQuery(badgeURN+`:number eq 1`)); page.TotalResults != 1 {
 			t.Errorf("%s: the create lost it", profile)
 		}
 		w.patch(t, scim.Users, id, `{"op":"replace","path":"`+badgeURN+`:number","value":2}`)
-		if page := w.list(t, scim.Users, filterOf(badgeURN+`:number eq 2`)); page.TotalResults != 1 {
+		if page := w.list(t, scim.Users, filterQuery(badgeURN+`:number eq 2`)); page.TotalResults != 1 {
 			t.Errorf("%s: the PATCH lost it", profile)
 		}
 		if _, err := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{}); err != nil {
@@ -220,33 +220,33 @@ func TestTypes_definedElsewhere(t *testing.T) {
 }
 
 // A schema that changes while a write is on its way makes the body be read again, by the new one.
-func TestTypes_changedMeanwhile(t *testing.T) {
-	w := newWorld(t)
-	w.define(t, w.org, "User", badgeURN, badge)
-	id := w.create(t, scim.Users, user("anna"))
-	w.interfere(func() {
-		w.define(t, w.org, "User", deskURN, desk)
+func TestCustomSchemas_reparseBodyAfterChange(t *testing.T) {
+	w := newTestEnv(t)
+	w.defineSchema(t, w.org, "User", badgeURN, badgeAttributes)
+	id := w.create(t, scim.Users, userJSON("anna"))
+	w.injectConcurrentWrite(func() {
+		w.defineSchema(t, w.org, "User", deskURN, deskAttributes)
 		w.patch(t, scim.Users, id, `{"op":"add","path":"title","value":"T"}`)
 	})
 	if _, err := w.replace(scim.Users, id, fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"number":1},%q:{"floors":["1"]}}`, userURN, badgeURN, deskURN), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
-	if page := w.list(t, scim.Users, filterOf(badgeURN+`:number eq 1 and `+deskURN+`:floors eq "1"`)); page.TotalResults != 1 {
+	if page := w.list(t, scim.Users, filterQuery(badgeURN+`:number eq 1 and `+deskURN+`:floors eq "1"`)); page.TotalResults != 1 {
 		t.Error("the new schema's values are lost")
 	}
 }
 
 // The types of many organizations are used at the same time; none gets another's.
-func TestTypes_concurrent(t *testing.T) {
-	w := newWorld(t)
-	var done sync.WaitGroup
+func TestCustomSchemas_supportConcurrentOrganizations(t *testing.T) {
+	w := newTestEnv(t)
+	var wg sync.WaitGroup
 	for i := range 20 {
-		org, token := w.organization(t, directory.ProfileInterop)
-		done.Go(func() {
+		org, token := w.createOrganization(t, directory.ProfileInterop)
+		wg.Go(func() {
 			for j := range 5 {
 				urn := fmt.Sprintf("urn:example:S%d:%d", i, j)
-				w.define(t, org, "User", urn, site)
-				actor, err := w.Authenticate(context.Background(), org, bearer(token))
+				w.defineSchema(t, org, "User", urn, siteAttributes)
+				actor, err := w.Authenticate(context.Background(), org, bearerCaller(token))
 				if err != nil {
 					t.Error(err)
 					return
@@ -265,5 +265,5 @@ func TestTypes_concurrent(t *testing.T) {
 			}
 		})
 	}
-	done.Wait()
+	wg.Wait()
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // userFields is what the ledger keeps of a user.
-func (t *types) userFields(o schema.Object) (command.UserFields, error) {
+func (t *resourceTypes) userFields(o schema.Object) (command.UserFields, error) {
 	document, err := t.encode(Users, o)
 	if err != nil {
 		return command.UserFields{}, err
@@ -25,7 +25,7 @@ func (t *types) userFields(o schema.Object) (command.UserFields, error) {
 		UserNameKey: directory.Fold(userName),
 		ExternalID:  schema.String(o, "externalId"),
 		DisplayName: displayName(o),
-		Emails:      addresses(o),
+		Emails:      foldedEmails(o),
 		Attributes:  document,
 	}, nil
 }
@@ -41,8 +41,8 @@ func displayName(o schema.Object) string {
 	return schema.String(o, "userName")
 }
 
-// addresses are the folded e-mail addresses, each once, the primary one first.
-func addresses(o schema.Object) []string {
+// foldedEmails are the folded e-mail addresses, each once, the primary one first.
+func foldedEmails(o schema.Object) []string {
 	var folded []string
 	for _, address := range schema.Emails(o) {
 		if key := directory.Fold(address); !slices.Contains(folded, key) {
@@ -52,78 +52,78 @@ func addresses(o schema.Object) []string {
 	return folded
 }
 
-// newUser is what the body of a POST makes.
-type newUser struct {
-	types *types // that it was read by
+// parsedUser is what the body of a POST makes.
+type parsedUser struct {
+	types *resourceTypes // that it was read by
 	command.UserFields
 }
 
 // createUser needs no view but for what it refuses: the ledger decides whether the name is free.
 func (r *request) createUser(ctx context.Context, id directory.ResourceID, q *Query) (Response, error) {
-	user, err := r.readUser(ctx)
+	user, err := r.parseNewUser(ctx)
 	if err != nil {
 		return Response{}, err
 	}
 	return r.addUser(ctx, id, user, q)
 }
 
-// readUser reads the body of a new user.
-func (r *request) readUser(ctx context.Context) (newUser, error) {
-	t, o, err := r.readUserBody(ctx)
+// parseNewUser reads the body of a new user.
+func (r *request) parseNewUser(ctx context.Context) (parsedUser, error) {
+	t, o, err := r.parseUserBody(ctx)
 	if err != nil {
-		return newUser{}, err
+		return parsedUser{}, err
 	}
-	if _, said := schema.Active(o); !said {
+	if _, ok := schema.Active(o); !ok {
 		o["active"] = true
 	}
 	fields, err := t.userFields(o)
 	r.name = fields.UserName
-	return newUser{t, fields}, err
+	return parsedUser{t, fields}, err
 }
 
-func (r *request) addUser(ctx context.Context, id directory.ResourceID, user newUser, q *Query) (Response, error) {
+func (r *request) addUser(ctx context.Context, id directory.ResourceID, user parsedUser, q *Query) (Response, error) {
 	result, err := r.propose(ctx, &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: user.UserFields})
 	if directory.KindOf(err) == directory.KindConflict {
-		return r.restoreUser(ctx, user.UserFields, q, err)
+		return r.resolveCreateConflict(ctx, user.UserFields, q, err)
 	}
 	if err != nil {
 		return Response{}, err
 	}
 	v := view{r.Base(r.Organization), user.types, nil}
-	made := record{kind: Users, source: directory.SourceSCIM, id: id}.written(user.Attributes, result)
-	return r.show(&v, &made, user.types.shows(q), statusCreated)
+	created := record{kind: Users, source: directory.SourceSCIM, id: id}.afterWrite(user.Attributes, result)
+	return r.resourceResponse(&v, &created, user.types.compileSelection(q), statusCreated)
 }
 
-// readUserBody reads by the schemas that this node knows. What names another one costs a confirmed view,
+// parseUserBody reads by the schemas that this node knows. What names another one costs a confirmed view,
 // because it may have been defined on another node a moment ago, and what is not known is not kept.
-func (r *request) readUserBody(ctx context.Context) (*types, schema.Object, error) {
+func (r *request) parseUserBody(ctx context.Context) (*resourceTypes, schema.Object, error) {
 	t := r.Actor.types
 	if t == nil {
-		v, err := r.look(ctx, state.Local())
+		v, err := r.loadView(ctx, state.Local())
 		if err != nil {
 			return nil, nil, err
 		}
 		t = v.types
 	}
-	o, quirks, err := r.body.resource(t.of[Users], r.dialect)
-	if namesSchema(quirks, err) {
-		v, viewErr := r.look(ctx, state.Confirmed())
+	o, quirks, err := r.body.parseResource(t.byKind[Users], r.dialect)
+	if usesUnknownSchema(quirks, err) {
+		v, viewErr := r.loadView(ctx, state.Confirmed())
 		if viewErr != nil {
 			return nil, nil, viewErr
 		}
 		if v.types != t {
 			t = v.types
-			o, quirks, err = r.body.resource(t.of[Users], r.dialect)
+			o, quirks, err = r.body.parseResource(t.byKind[Users], r.dialect)
 		}
 	}
 	r.quirks = quirks
 	return t, o, err
 }
 
-// namesSchema reports whether a body named a schema that is not known.
-func namesSchema(quirks []schema.QuirkUse, err error) bool {
-	if bad, ok := err.(*schema.Error); ok {
-		return bad.Path == "schemas"
+// usesUnknownSchema reports whether a body named a schema that is not known.
+func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
+	if schemaErr, ok := err.(*schema.Error); ok {
+		return schemaErr.Path == "schemas"
 	}
 	return slices.ContainsFunc(quirks, func(c schema.QuirkUse) bool {
 		const urn = "urn:"
@@ -131,55 +131,55 @@ func namesSchema(quirks []schema.QuirkUse, err error) bool {
 	})
 }
 
-// restoreUser handles a create that the ledger takes for somebody who is there. An imported person becomes the identity provider's
+// resolveCreateConflict handles a create that the ledger takes for somebody who is there. An imported person becomes the identity provider's
 // user. If the dialect says so, an inactive user with the same externalId is the same person coming back, and is reactivated.
 // Anybody else is a conflict.
-func (r *request) restoreUser(ctx context.Context, fields command.UserFields, q *Query, refusal error) (Response, error) {
-	v, err := r.look(ctx, state.Confirmed())
+func (r *request) resolveCreateConflict(ctx context.Context, fields command.UserFields, q *Query, conflictErr error) (Response, error) {
+	v, err := r.loadView(ctx, state.Confirmed())
 	if err != nil {
 		return Response{}, err
 	}
-	holder, waits := v.Awaited(fields.UserNameKey, fields.Emails)
-	if !waits {
+	existing, imported := v.UserAwaitingSCIM(fields.UserNameKey, fields.Emails)
+	if !imported {
 		var ok bool
-		holder, ok = v.UserByName(fields.UserNameKey)
-		if !ok || holder.Source != directory.SourceSCIM || holder.Active || fields.ExternalID == "" ||
-			holder.ExternalID != fields.ExternalID || !r.tolerate(schema.RestoreInactive, "userName") {
-			return Response{}, taken(v.Organization, Users, "userName", fields.UserName, refusal)
+		existing, ok = v.UserByName(fields.UserNameKey)
+		if !ok || existing.Source != directory.SourceSCIM || existing.Active || fields.ExternalID == "" ||
+			existing.ExternalID != fields.ExternalID || !r.tolerate(schema.RestoreInactive, "userName") {
+			return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, conflictErr)
 		}
 	}
-	result, err := r.propose(ctx, &command.ReplaceUser{ID: holder.ID, ExpectVersion: holder.Version, UserFields: fields, Adopt: waits})
+	result, err := r.propose(ctx, &command.ReplaceUser{ID: existing.ID, ExpectVersion: existing.Version, UserFields: fields, Adopt: imported})
 	if kind := directory.KindOf(err); kind == directory.KindStale || kind == directory.KindNotFound {
 		return Response{}, directory.Unavailable(0, err, "another write to this user came first")
 	}
 	if err != nil {
-		return Response{}, taken(v.Organization, Users, "userName", fields.UserName, err)
+		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, err)
 	}
-	restored := userRecord(holder).written(fields.Attributes, result)
-	return r.show(&v, &restored, v.types.shows(q), statusCreated)
+	restored := userRecord(existing).afterWrite(fields.Attributes, result)
+	return r.resourceResponse(&v, &restored, v.types.compileSelection(q), statusCreated)
 }
 
 // putUser makes o the user's document, if it is not already. A status has no "absent": what o leaves out stays.
-func (r *request) putUser(ctx context.Context, v *view, current record, o schema.Object, s shown) (Response, error) {
-	if _, said := schema.Active(o); !said {
+func (r *request) putUser(ctx context.Context, v *view, current record, o schema.Object, s selection) (Response, error) {
+	if _, ok := schema.Active(o); !ok {
 		o["active"] = current.user.Active
 	}
 	fields, err := v.types.userFields(o)
 	if err != nil {
 		return Response{}, err
 	}
-	if fields.Attributes == current.text() {
-		response, err := r.show(v, &current, s, statusOK)
+	if fields.Attributes == current.storedJSON() {
+		response, err := r.resourceResponse(v, &current, s, statusOK)
 		response.NoOp = true
 		return response, err
 	}
-	if r.note.Changes, err = changes(v.types.of[Users], current, o); err != nil {
+	if r.note.Changes, err = changedAttributes(v.types.byKind[Users], current, o); err != nil {
 		return Response{}, err
 	}
 	result, err := r.propose(ctx, &command.ReplaceUser{ID: current.id, ExpectVersion: current.version, UserFields: fields})
 	if err != nil {
-		return Response{}, taken(v.Organization, Users, "userName", fields.UserName, err)
+		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, err)
 	}
-	current = current.written(fields.Attributes, result)
-	return r.show(v, &current, s, statusOK)
+	current = current.afterWrite(fields.Attributes, result)
+	return r.resourceResponse(v, &current, s, statusOK)
 }

@@ -18,8 +18,8 @@ const maxTries = 5
 // writerLocks let the writers of one resource on this node go one after another, once they got into each other's way.
 type writerLocks [256]sync.Mutex
 
-// of returns the lock of a resource: FNV-1a over its id, which we chose, spreads well enough.
-func (w *writerLocks) of(id string) *sync.Mutex {
+// lockFor returns the lock of a resource: FNV-1a over its id, which we chose, spreads well enough.
+func (w *writerLocks) lockFor(id string) *sync.Mutex {
 	hash := uint32(2166136261)
 	for i := range len(id) {
 		hash = (hash ^ uint32(id[i])) * 16777619
@@ -27,31 +27,31 @@ func (w *writerLocks) of(id string) *sync.Mutex {
 	return &w[hash%uint32(len(w))]
 }
 
-// rewriting is a write of one resource that is there. It may be tried several times.
-type rewriting struct {
-	// read checks the body by the organization's schemas, before the resource is looked up; nil where there is none. It is
+// mutation is a write of one resource that is there. It may be tried several times.
+type mutation struct {
+	// parse checks the body by the organization's schemas, before the resource is looked up; nil where there is none. It is
 	// done again only when the schemas changed.
-	read func(t *types) error
+	parse func(t *resourceTypes) error
 	// try compiles and proposes the write on a confirmed view of the resource. It answers, or fails; KindStale asks for
 	// another try.
 	try func(v *view, current record) (Response, error)
 
-	known *types // that the body was read by
+	parsedWith *resourceTypes // that the body was read by
 }
 
-// rewrite runs a write of one resource: find it as it is now, check If-Match, compile, propose; when another write came in
+// mutate runs a write of one resource: find it as it is now, check If-Match, compile, propose; when another write came in
 // between, again on a fresh view (invariant 5). The first try takes no lock, so that lone writers never wait; later
 // ones queue up on this node, so that they compete only with other nodes.
-func (r *request) rewrite(ctx context.Context, id string, c Conditions, w rewriting) (Response, error) {
+func (r *request) mutate(ctx context.Context, id string, c Conditions, m mutation) (Response, error) {
 	r.id = id
 	for tries := 1; ; tries++ {
-		response, err := r.once(ctx, c, &w)
+		response, err := r.tryMutation(ctx, c, &m)
 		if directory.KindOf(err) != directory.KindStale {
-			return response, goneAs(err, r.kind, id)
+			return response, translateNotFound(err, r.kind, id)
 		}
-		r.Metrics.conflict()
+		r.Metrics.countConflict()
 		if tries == 1 {
-			lock := r.writers.of(id)
+			lock := r.writers.lockFor(id)
 			lock.Lock()
 			defer lock.Unlock()
 		}
@@ -61,30 +61,30 @@ func (r *request) rewrite(ctx context.Context, id string, c Conditions, w rewrit
 	}
 }
 
-func (r *request) once(ctx context.Context, c Conditions, w *rewriting) (Response, error) {
-	v, err := r.look(ctx, state.Confirmed())
+func (r *request) tryMutation(ctx context.Context, c Conditions, m *mutation) (Response, error) {
+	v, err := r.loadView(ctx, state.Confirmed())
 	if err != nil {
 		return Response{}, err
 	}
-	if w.read != nil && w.known != v.types {
-		if err := w.read(v.types); err != nil {
+	if m.parse != nil && m.parsedWith != v.types {
+		if err := m.parse(v.types); err != nil {
 			return Response{}, err
 		}
-		w.known = v.types
+		m.parsedWith = v.types
 	}
-	current, ok := find(v.Organization, r.kind, r.id)
+	current, ok := findRecord(v.Organization, r.kind, r.id)
 	if !ok {
 		return Response{}, notFound(r.kind, r.id)
 	}
 	r.name = current.uniqueName()
-	if err := c.met(current.version); err != nil {
+	if err := c.checkIfMatch(current.version); err != nil {
 		return Response{}, err
 	}
-	return w.try(&v, current)
+	return m.try(&v, current)
 }
 
-// goneAs words the ledger's "not found" as this service does.
-func goneAs(err error, kind Kind, id string) error {
+// translateNotFound words the ledger's "not found" as this service does.
+func translateNotFound(err error, kind Kind, id string) error {
 	if directory.KindOf(err) == directory.KindNotFound {
 		return notFound(kind, id)
 	}
@@ -93,14 +93,14 @@ func goneAs(err error, kind Kind, id string) error {
 
 // Delete answers DELETE on one resource (RFC 7644 §3.6). What becomes of a deleted user is the organization's policy; to
 // its identity provider it is gone.
-func (e *Engine) Delete(ctx context.Context, a Actor, kind Kind, id string, c Conditions) (answer Response, err error) {
-	r := e.begin(a, directory.SyncDelete, opDelete, kind)
-	defer r.end(&answer, &err)
+func (e *Engine) Delete(ctx context.Context, a Actor, kind Kind, id string, c Conditions) (resp Response, err error) {
+	r := e.newRequest(a, directory.SyncDelete, opDelete, kind)
+	defer r.finish(&resp, &err)
 	return r.delete(ctx, id, c)
 }
 
 func (r *request) delete(ctx context.Context, id string, c Conditions) (Response, error) {
-	return r.rewrite(ctx, id, c, rewriting{try: func(_ *view, current record) (Response, error) {
+	return r.mutate(ctx, id, c, mutation{try: func(_ *view, current record) (Response, error) {
 		var expect uint64
 		if c.IfMatch != "" {
 			expect = current.version
@@ -115,9 +115,9 @@ func (r *request) delete(ctx context.Context, id string, c Conditions) (Response
 }
 
 // Create answers POST on a resource endpoint (RFC 7644 §3.3).
-func (e *Engine) Create(ctx context.Context, a Actor, kind Kind, body []byte, q Query) (answer Response, err error) {
-	r := e.begin(a, directory.SyncPost, opCreate, kind)
-	defer r.end(&answer, &err)
+func (e *Engine) Create(ctx context.Context, a Actor, kind Kind, body []byte, q Query) (resp Response, err error) {
+	r := e.newRequest(a, directory.SyncPost, opCreate, kind)
+	defer r.finish(&resp, &err)
 	r.body.raw = body
 	return r.create(ctx, directory.ResourceID(e.NewID()), &q)
 }
@@ -130,9 +130,9 @@ func (r *request) create(ctx context.Context, id directory.ResourceID, q *Query)
 }
 
 // Replace answers PUT on one resource (RFC 7644 §3.5.1). It never creates.
-func (e *Engine) Replace(ctx context.Context, a Actor, kind Kind, id string, body []byte, q Query, c Conditions) (answer Response, err error) {
-	r := e.begin(a, directory.SyncPut, opReplace, kind)
-	defer r.end(&answer, &err)
+func (e *Engine) Replace(ctx context.Context, a Actor, kind Kind, id string, body []byte, q Query, c Conditions) (resp Response, err error) {
+	r := e.newRequest(a, directory.SyncPut, opReplace, kind)
+	defer r.finish(&resp, &err)
 	r.body.raw = body
 	return r.replace(ctx, id, &q, c)
 }
@@ -144,35 +144,35 @@ func (r *request) replace(ctx context.Context, id string, q *Query, c Conditions
 	}
 	var parsed schema.Object
 	var tolerated schema.Quirks
-	return r.rewrite(ctx, id, c, rewriting{
-		read: func(t *types) (err error) {
-			parsed, tolerated, err = r.body.resource(t.of[r.kind], r.dialect)
+	return r.mutate(ctx, id, c, mutation{
+		parse: func(t *resourceTypes) (err error) {
+			parsed, tolerated, err = r.body.parseResource(t.byKind[r.kind], r.dialect)
 			r.quirks = tolerated
 			return err
 		},
 		try: func(v *view, current record) (Response, error) {
 			r.quirks = tolerated[:len(tolerated):len(tolerated)]
 			o := schema.Clone(parsed)
-			if err := r.keep(v.types.of[r.kind], current, o); err != nil {
+			if err := r.preserveOmitted(v.types.byKind[r.kind], current, o); err != nil {
 				return Response{}, err
 			}
-			return replace(ctx, v, current, o, v.types.shows(q))
+			return replace(ctx, v, current, o, v.types.compileSelection(q))
 		},
 	})
 }
 
-// keep puts into the document of a PUT what leaving it out does not take away: what is immutable, the labels of a list for
+// preserveOmitted puts into the document of a PUT what leaving it out does not take away: what is immutable, the labels of a list for
 // which a lone text stands, and externalId where the dialect keeps it.
-func (r *request) keep(rt *schema.ResourceType, current record, o schema.Object) error {
-	present := current.externalID()
-	if _, said := o["externalId"]; !said && present != "" && r.tolerate(schema.KeepExternalID, "externalId") {
-		o["externalId"] = present
+func (r *request) preserveOmitted(rt *schema.ResourceType, current record, o schema.Object) error {
+	externalID := current.externalID()
+	if _, ok := o["externalId"]; !ok && externalID != "" && r.tolerate(schema.KeepExternalID, "externalId") {
+		o["externalId"] = externalID
 	}
-	lone := slices.ContainsFunc(r.quirks, func(c schema.QuirkUse) bool { return c.Quirk == schema.TextForObject })
-	if r.workshop.types.isStandard(rt) && !lone {
+	hasPlainString := slices.ContainsFunc(r.quirks, func(c schema.QuirkUse) bool { return c.Quirk == schema.TextForObject })
+	if r.sharedState.types.isStandard(rt) && !hasPlainString {
 		return nil // nothing is immutable there
 	}
-	before, err := current.document(rt)
+	before, err := current.decode(rt)
 	if err != nil {
 		return err
 	}
@@ -181,29 +181,29 @@ func (r *request) keep(rt *schema.ResourceType, current record, o schema.Object)
 			ref.KeepLabels(before, o)
 		}
 	}
-	schema.CarryImmutable(rt, before, o)
+	schema.PreserveImmutable(rt, before, o)
 	return schema.CheckImmutable(rt, before, o)
 }
 
-// taken words a uniqueness conflict. Who holds the value is said only where this service may know of the holder.
-func taken(o *state.Organization, kind Kind, attribute, value string, err error) error {
-	refusal, ok := errors.AsType[*directory.Error](err)
-	if !ok || refusal.Kind != directory.KindConflict || refusal.Field != attribute {
+// explainConflict words a uniqueness conflict. Who holds the value is said only where this service may know of the holder.
+func explainConflict(o *state.Organization, kind Kind, attribute, value string, err error) error {
+	ledgerErr, ok := errors.AsType[*directory.Error](err)
+	if !ok || ledgerErr.Kind != directory.KindConflict || ledgerErr.Field != attribute {
 		return err
 	}
 	detail := "is already taken by another " + kind.String()
 	if kind == Groups {
 		detail += "; groups may share a name if each has an externalId of its own"
 	}
-	if holder, ok := holderOf(o, kind, value); ok && !holder.visible() {
+	if existing, ok := findByUniqueName(o, kind, value); ok && !existing.isVisible() {
 		detail = "is held by somebody who was not provisioned through SCIM; an owner of the organization can rename them, or hand them over with: " +
 			"domicile user convert " + o.Record().Slug + " " + schema.Quote(value) + " --to scim"
 	}
 	return directory.Errorf(directory.KindConflict, attribute, "%s %s %s", attribute, schema.Quote(value), detail)
 }
 
-// holderOf finds who has a unique name, hidden or not.
-func holderOf(o *state.Organization, kind Kind, value string) (record, bool) {
+// findByUniqueName finds who has a unique name, hidden or not.
+func findByUniqueName(o *state.Organization, kind Kind, value string) (record, bool) {
 	if kind == Users {
 		if u, ok := o.UserByName(directory.Fold(value)); ok {
 			return userRecord(u), true

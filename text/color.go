@@ -21,20 +21,20 @@ var (
 	rgbColor = regexp.MustCompile(`^(?:rgba?)?[ (]*(\d{1,3})[ ,/]+(\d{1,3})[ ,/]+(\d{1,3})(?:[ ,/]+(?:1|1\.0+|100%))?[ )]*$`)
 )
 
-// Color reads an opaque colour as style guides and design tools write it, and returns it like "#1f6153".
-func Color(text string) (string, error) {
-	typed, _ := Name(text)
-	if typed = strings.TrimRight(lower(typed), ";, "); typed == "" {
+// ParseColor reads an opaque colour as style guides and design tools write it, and returns it like "#1f6153".
+func ParseColor(text string) (string, error) {
+	input, _ := ParseName(text)
+	if input = strings.TrimRight(lowerASCII(input), ";, "); input == "" {
 		return "", nil
 	}
-	if named, ok := colorNames[typed]; ok {
-		typed = named
+	if named, ok := colorNames[input]; ok {
+		input = named
 	}
-	if hexColor.MatchString(typed) {
-		return hexColor.ReplaceAllString(typed, "#$1$2$2$3$3$4$4"), nil
+	if hexColor.MatchString(input) {
+		return hexColor.ReplaceAllString(input, "#$1$2$2$3$3$4$4"), nil
 	}
 	var rgb []byte
-	if found := rgbColor.FindStringSubmatch(typed); found != nil {
+	if found := rgbColor.FindStringSubmatch(input); found != nil {
 		for _, digits := range found[1:] {
 			if n, err := strconv.ParseUint(digits, 10, 8); err == nil {
 				rgb = append(rgb, byte(n))
@@ -42,7 +42,7 @@ func Color(text string) (string, error) {
 		}
 	}
 	if len(rgb) != 3 {
-		return "", message.Errorf("%q is not an opaque color: write it like #1f6153 or rgb(31, 97, 83)", short(typed))
+		return "", message.Errorf("%q is not an opaque color: write it like #1f6153 or rgb(31, 97, 83)", truncate(input))
 	}
 	return fmt.Sprintf("#%x", rgb), nil
 }

@@ -15,9 +15,9 @@ func FuzzColor(f *testing.F) {
 	}
 	plain := regexp.MustCompile(`^(#[0-9a-f]{6})?$`)
 	f.Fuzz(func(t *testing.T, given string) {
-		read, _ := text.Color(given)
-		if again, err := text.Color(read); !plain.MatchString(read) || again != read || err != nil {
-			t.Errorf("%q is read as %q, and that as %q: %v", given, read, again, err)
+		parsed, _ := text.ParseColor(given)
+		if reparsed, err := text.ParseColor(parsed); !plain.MatchString(parsed) || reparsed != parsed || err != nil {
+			t.Errorf("%q is read as %q, and that as %q: %v", given, parsed, reparsed, err)
 		}
 	})
 }

@@ -12,28 +12,28 @@ import (
 
 // Kind is a kind of text input.
 type Kind struct {
-	read  func(string) (string, error)
-	parts func(string) []string // splits a text that may be a list; nil: it never is
+	parse func(string) (string, error)
+	split func(string) []string // splits a text that may be a list; nil: it never is
 }
 
 // kinds has every kind by its name in tags. Each reader accepts empty input: the field decides whether a value is required.
 var kinds = map[string]Kind{
-	"domain": {Domain, words},
-	"email":  {Email, addresses},
-	"url":    {URL, nil},    // a web address that is called
-	"uri":    {URI, nil},    // one that is compared exactly
-	"name":   {Name, nil},   // of a resource, also in searches
-	"word":   {Word, words}, // an id, a type, a scope: no spaces
-	"slug":   {Slug, nil},   // a word of ours that has no capital letters
-	"since":  {Since, nil},  // when a period begins, and when it ends: both as RFC 3339 has it
-	"until":  {Until, nil},
-	"phone":  {Phone, nil},
-	"prose":  {Prose, nil}, // for people to read, in one line or several
-	"exact":  {exact, nil}, // for programs: never changed
+	"domain": {ParseDomain, splitWords},
+	"email":  {ParseEmail, splitAddresses},
+	"url":    {ParseURL, nil},         // a web address that is called
+	"uri":    {ParseURI, nil},         // one that is compared exactly
+	"name":   {ParseName, nil},        // of a resource, also in searches
+	"word":   {ParseWord, splitWords}, // an id, a type, a scope: no spaces
+	"slug":   {ParseSlug, nil},        // a word of ours that has no capital letters
+	"since":  {ParseSince, nil},       // when a period begins, and when it ends: both as RFC 3339 has it
+	"until":  {ParseUntil, nil},
+	"phone":  {ParsePhone, nil},
+	"prose":  {ParseProse, nil}, // for people to read, in one line or several
+	"exact":  {parseExact, nil}, // for programs: never changed
 
-	"color":      {Color, nil},
-	"contact":    {Contact, nil},    // a web or e-mail address to link to
-	"credential": {Credential, nil}, // what a provider issued: a client id, a client secret
+	"color":      {ParseColor, nil},
+	"contact":    {ParseContact, nil},    // a web or e-mail address to link to
+	"credential": {ParseCredential, nil}, // what a provider issued: a client id, a client secret
 }
 
 // KindOf returns the kind of a name.
@@ -42,32 +42,32 @@ func KindOf(name string) (Kind, bool) {
 	return kind, ok
 }
 
-// Lists reports whether one text may hold several of the kind, separated by commas, semicolons, spaces or lines.
-func (k Kind) Lists() bool { return k.parts != nil }
+// AllowsList reports whether one text may hold several of the kind, separated by commas, semicolons, spaces or lines.
+func (k Kind) AllowsList() bool { return k.split != nil }
 
-// Read reads a text that holds one of the kind.
-func (k Kind) Read(text string) (string, error) {
-	if k.parts != nil {
-		all, err := k.List(text)
+// Parse reads a text that holds one of the kind.
+func (k Kind) Parse(text string) (string, error) {
+	if k.split != nil {
+		all, err := k.ParseList(text)
 		switch {
 		case err == nil && len(all) == 1:
 			return all[0], nil
 		case err == nil:
-			return "", message.Errorf("%q has several in it: give one", short(text))
+			return "", message.Errorf("%q has several in it: give one", truncate(text))
 		}
 	}
-	return k.read(text)
+	return k.parse(text)
 }
 
-// List reads a text that may hold several of the kind. An empty one is one empty text, so that it is not taken for an empty list.
-func (k Kind) List(text string) ([]string, error) {
-	if k.parts == nil {
-		one, err := k.read(text)
+// ParseList reads a text that may hold several of the kind. An empty one is one empty text, so that it is not taken for an empty list.
+func (k Kind) ParseList(text string) ([]string, error) {
+	if k.split == nil {
+		one, err := k.parse(text)
 		return []string{one}, err
 	}
 	var all []string
-	for _, part := range k.parts(bare(text)) {
-		one, err := k.read(part)
+	for _, part := range k.split(trimInput(text)) {
+		one, err := k.parse(part)
 		if err != nil {
 			return nil, err
 		}
@@ -81,10 +81,10 @@ func (k Kind) List(text string) ([]string, error) {
 	return all, nil
 }
 
-func exact(text string) (string, error) { return text, nil }
+func parseExact(text string) (string, error) { return text, nil }
 
-// words are the parts of a text between commas, semicolons and spaces.
-func words(text string) []string {
+// splitWords are the parts of a text between commas, semicolons and spaces.
+func splitWords(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return IsBlank(r) || strings.ContainsRune(",;，；、", r) })
 }
 
@@ -99,11 +99,11 @@ var quotes = [...]struct{ open, close string }{
 // quoteMarks are all of them.
 const quoteMarks = "\"'`“”„‘’‚«»‹›「」"
 
-// bare trims invisible characters, and quotes that enclose the whole text.
-func bare(text string) string {
+// trimInput trims invisible characters, and quotes that enclose the whole text.
+func trimInput(text string) string {
 	for {
 		text = strings.TrimFunc(text, IsBlank)
-		inner := unquoted(text)
+		inner := unquote(text)
 		if inner == text {
 			return text
 		}
@@ -111,8 +111,8 @@ func bare(text string) string {
 	}
 }
 
-// unquoted removes one pair of quotes. If the same marks also occur inside, they are part of the text: "a" and "b".
-func unquoted(text string) string {
+// unquote removes one pair of quotes. If the same marks also occur inside, they are part of the text: "a" and "b".
+func unquote(text string) string {
 	for _, q := range quotes {
 		inner, opened := strings.CutPrefix(text, q.open)
 		if !opened {
@@ -125,41 +125,41 @@ func unquoted(text string) string {
 	return text
 }
 
-// Choice reads one of a set of keywords. It ignores letter case, and treats hyphens, underscores and spaces alike.
-func Choice(text string, among []string) (string, error) {
-	if slices.Contains(among, text) {
+// ParseChoice reads one of a set of keywords. It ignores letter case, and treats hyphens, underscores and spaces alike.
+func ParseChoice(text string, allowed []string) (string, error) {
+	if slices.Contains(allowed, text) {
 		return text, nil
 	}
-	spelt := func(word string) string {
+	normalize := func(word string) string {
 		return strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(word))
 	}
-	typed := spelt(bare(text))
-	for _, word := range among {
-		if spelt(word) == typed {
+	input := normalize(trimInput(text))
+	for _, word := range allowed {
+		if normalize(word) == input {
 			return word, nil
 		}
 	}
-	return "", fmt.Errorf("must be one of %s", strings.Join(among, ", "))
+	return "", fmt.Errorf("must be one of %s", strings.Join(allowed, ", "))
 }
 
-// Choices reads a list of keywords from a set.
-func Choices(text string, among []string) ([]string, error) {
-	if one, err := Choice(text, among); err == nil {
+// ParseChoices reads a list of keywords from a set.
+func ParseChoices(text string, allowed []string) ([]string, error) {
+	if one, err := ParseChoice(text, allowed); err == nil {
 		return []string{one}, nil
 	}
 	var all []string
-	for _, word := range words(bare(text)) {
-		one, err := Choice(word, among)
+	for _, word := range splitWords(trimInput(text)) {
+		one, err := ParseChoice(word, allowed)
 		if err != nil {
 			return nil, err
 		}
 		all = append(all, one)
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("must be one of %s", strings.Join(among, ", "))
+		return nil, fmt.Errorf("must be one of %s", strings.Join(allowed, ", "))
 	}
 	return all, nil
 }
 
-// short truncates a text for quoting in an error.
-func short(text string) string { return directory.Cut(text, 100) }
+// truncate truncates a text for quoting in an error.
+func truncate(text string) string { return directory.Truncate(text, 100) }

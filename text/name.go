@@ -9,9 +9,9 @@ import (
 	"domicile/internal/message"
 )
 
-// Name reads a name. It trims spaces and quotes, and replaces look-alike spaces, such as the no-break spaces of web pages and word
+// ParseName reads a name. It trims spaces and quotes, and replaces look-alike spaces, such as the no-break spaces of web pages and word
 // processors, with plain ones.
-func Name(text string) (string, error) {
+func ParseName(text string) (string, error) {
 	return strings.Map(func(r rune) rune {
 		switch {
 		case unicode.Is(unicode.Zs, r):
@@ -20,26 +20,26 @@ func Name(text string) (string, error) {
 			return -1
 		}
 		return r
-	}, bare(text)), nil
+	}, trimInput(text)), nil
 }
 
-// Word reads a text that has no spaces.
-func Word(text string) (string, error) {
-	word := strings.TrimRight(bare(text), ",;")
+// ParseWord reads a text that has no spaces.
+func ParseWord(text string) (string, error) {
+	word := strings.TrimRight(trimInput(text), ",;")
 	if strings.ContainsFunc(word, IsBlank) {
-		return "", message.Errorf("%q must be one word, without spaces", short(word))
+		return "", message.Errorf("%q must be one word, without spaces", truncate(word))
 	}
 	return word, nil
 }
 
-// Slug reads a short name of ours, which has no capital letters.
-func Slug(text string) (string, error) {
-	word, err := Word(text)
-	return lower(word), err
+// ParseSlug reads a short name of ours, which has no capital letters.
+func ParseSlug(text string) (string, error) {
+	word, err := ParseWord(text)
+	return lowerASCII(word), err
 }
 
-// lower leaves non-ASCII letters alone: look-alikes are refused, not corrected.
-func lower(text string) string {
+// lowerASCII leaves non-ASCII letters alone: look-alikes are refused, not corrected.
+func lowerASCII(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'A' && r <= 'Z' {
 			return r + ('a' - 'A')
@@ -48,44 +48,44 @@ func lower(text string) string {
 	}, text)
 }
 
-// Prose reads free text: it normalizes line endings and trims surrounding space.
-func Prose(text string) (string, error) {
+// ParseProse reads free text: it normalizes line endings and trims surrounding space.
+func ParseProse(text string) (string, error) {
 	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")), nil
 }
 
-// madeOf are the characters of the ids and secrets that providers make.
-const madeOf = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/="
+// credentialChars are the characters of the ids and secrets that providers make.
+const credentialChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/="
 
-// Credential reads a client id or secret that was copied from the provider. It removes surrounding quotes if the rest is only letters, digits
+// ParseCredential reads a client id or secret that was copied from the provider. It removes surrounding quotes if the rest is only letters, digits
 // and -._~+/=, as providers generate them: the quotes can then only come from copying. Otherwise they may be part of the value, and stay.
-func Credential(text string) (string, error) {
-	issued := strings.TrimFunc(text, IsBlank)
-	if inner := unquoted(issued); inner != "" && strings.Trim(inner, madeOf) == "" {
+func ParseCredential(text string) (string, error) {
+	value := strings.TrimFunc(text, IsBlank)
+	if inner := unquote(value); inner != "" && strings.Trim(inner, credentialChars) == "" {
 		return inner, nil
 	}
-	return issued, nil
+	return value, nil
 }
 
-// Phone reads a telephone number. The error never repeats it.
-func Phone(text string) (string, error) {
-	typed := bare(text)
-	if typed == "" {
+// ParsePhone reads a telephone number. The error never repeats it.
+func ParsePhone(text string) (string, error) {
+	input := trimInput(text)
+	if input == "" {
 		return "", nil
 	}
-	number, err := directory.ParsePhone(typed)
-	if wrong, ok := errors.AsType[*directory.Error](err); ok {
-		return "", errors.New(wrong.Detail)
+	number, err := directory.ParsePhone(input)
+	if invalid, ok := errors.AsType[*directory.Error](err); ok {
+		return "", errors.New(invalid.Detail)
 	}
 	return number, err
 }
 
-// Patterns reads names of groups, in which * stands for any text, with commas, semicolons or lines between them.
-func Patterns(text string) ([]string, error) {
+// ParsePatterns reads names of groups, in which * stands for any text, with commas, semicolons or lines between them.
+func ParsePatterns(text string) ([]string, error) {
 	var all []string
-	for _, part := range strings.FieldsFunc(bare(text), func(r rune) bool { return strings.ContainsRune(",;，；、\n\r", r) }) {
-		name, _ := Name(part)
+	for _, part := range strings.FieldsFunc(trimInput(text), func(r rune) bool { return strings.ContainsRune(",;，；、\n\r", r) }) {
+		name, _ := ParseName(part)
 		if strings.HasPrefix(name, "^") || strings.HasSuffix(name, "$") || strings.Contains(name, ".*") || strings.HasPrefix(name, "%") || strings.HasSuffix(name, "%") {
-			return nil, message.Errorf("%q is no filter: write the name of a group, with * for any text, such as %q", short(name), short(plain(name)))
+			return nil, message.Errorf("%q is no filter: write the name of a group, with * for any text, such as %q", truncate(name), truncate(suggestPattern(name)))
 		}
 		if name != "" {
 			all = append(all, name)
@@ -97,7 +97,7 @@ func Patterns(text string) ([]string, error) {
 	return all, nil
 }
 
-// plain guesses the intended filter from an expression in another pattern syntax.
-func plain(expression string) string {
+// suggestPattern guesses the intended filter from an expression in another pattern syntax.
+func suggestPattern(expression string) string {
 	return strings.NewReplacer(".*", "*", "%", "*", "^", "", "$", "", `\`, "").Replace(expression)
 }

@@ -9,44 +9,44 @@ import (
 	"domicile/text/texttest"
 )
 
-const refused = texttest.Refused
+const rejected = texttest.Rejected
 
-func read(t *testing.T, kind, given string) string {
+func parseAs(t *testing.T, kind, given string) string {
 	t.Helper()
 	k, ok := text.KindOf(kind)
 	if !ok {
 		t.Fatalf("there is no kind %q", kind)
 	}
-	all, err := k.List(given)
+	all, err := k.ParseList(given)
 	if err != nil {
-		return refused
+		return rejected
 	}
 	return strings.Join(all, " | ")
 }
 
-// TestKinds: typed, pasted and scripted input is normalized, or refused.
-func TestKinds(t *testing.T) {
+// TestKinds_normalizeOrRejectInput: typed, pasted and scripted input is normalized, or refused.
+func TestKinds_normalizeOrRejectInput(t *testing.T) {
 	for kind, spellings := range texttest.Spellings {
 		if len(spellings) < 30 && kind != "prose" && kind != "exact" { // which have next to nothing to mend
 			t.Errorf("%s has %d spellings only", kind, len(spellings))
 		}
 		for given, want := range spellings {
-			if got := read(t, kind, given); got != want {
+			if got := parseAs(t, kind, given); got != want {
 				t.Errorf("%s: %q was read as %q, want %q", kind, given, got, want)
 			}
 		}
 	}
 }
 
-func TestPatterns(t *testing.T) {
+func TestParsePatterns(t *testing.T) {
 	for given, want := range map[string]string{
 		"eng-*, it": "eng-* | it", "eng-*; it": "eng-* | it", "eng-*,it,": "eng-* | it", "eng-*\nit\n": "eng-* | it", "eng-*\r\nit": "eng-* | it", "Eng *": "Eng *",
 		" eng-* ": "eng-*", `"eng-*"`: "eng-*", "“eng-*”, „it“": "eng-* | it", "Site\u00a0A": "Site A", `"eng-*, it"`: "eng-* | it", "*": "*", "*-admins": "*-admins", "a*b*c": "a*b*c",
 		"R&D (Berlin)": "R&D (Berlin)", "100% remote": "100% remote", "C++": "C++", "it": "it", "": "", " ": "", ",": "", "cost-$5 off": "cost-$5 off",
-		"^eng-.*$": refused, "eng%": refused, "%eng": refused, "eng-.*": refused, "^eng": refused, "eng$": refused, "it, eng%": refused, "%eng%": refused, ".*": refused, "'^eng-.*$'": refused,
+		"^eng-.*$": rejected, "eng%": rejected, "%eng": rejected, "eng-.*": rejected, "^eng": rejected, "eng$": rejected, "it, eng%": rejected, "%eng%": rejected, ".*": rejected, "'^eng-.*$'": rejected,
 	} {
-		got := refused
-		if all, err := text.Patterns(given); err == nil {
+		got := rejected
+		if all, err := text.ParsePatterns(given); err == nil {
 			got = strings.Join(all, " | ")
 		} else if !strings.Contains(err.Error(), "with * for any text") {
 			t.Errorf("%q: %v", given, err)
@@ -55,12 +55,12 @@ func TestPatterns(t *testing.T) {
 			t.Errorf("%q was read as %q, want %q", given, got, want)
 		}
 	}
-	if _, err := text.Patterns("^eng-.*$"); err == nil || !strings.Contains(err.Error(), `such as "eng-*"`) {
+	if _, err := text.ParsePatterns("^eng-.*$"); err == nil || !strings.Contains(err.Error(), `such as "eng-*"`) {
 		t.Errorf("no hint how it is written: %v", err)
 	}
 }
 
-func TestDuration(t *testing.T) {
+func TestParseDuration(t *testing.T) {
 	const day = 24 * time.Hour
 	for given, want := range map[string]time.Duration{
 		"0": 0, "90s": 90 * time.Second, "8760h": 365 * day, "365d": 365 * day, "2w": 14 * day, "1w2d12h": 9*day + 12*time.Hour,
@@ -69,18 +69,18 @@ func TestDuration(t *testing.T) {
 		"30\u00a0days": 30 * day, "1 day and 12 hours": 36 * time.Hour, "1 day, 12 hours": 36 * time.Hour, "2 Weeks": 14 * day, "7D": 7 * day, "12H": 12 * time.Hour,
 		"45 min": 45 * time.Minute, "1h 30m": 90 * time.Minute, "90 sec": 90 * time.Second, "1 hr": time.Hour, "“2w”": 14 * day,
 	} {
-		if got, err := text.Duration(given); err != nil || got != want {
+		if got, err := text.ParseDuration(given); err != nil || got != want {
 			t.Errorf("%q is %s, %v; want %s", given, got, err, want)
 		}
 	}
 	for _, given := range []string{"", " ", "1", "30", "d", "1y", "1 year", "3 months", "5M", "-1d", "1d-1h", "106752d", "99999999999999999999d", "1e3d", "٣d", "1d1", strings.Repeat("1d", 1000)} {
-		if got, err := text.Duration(given); err == nil {
+		if got, err := text.ParseDuration(given); err == nil {
 			t.Errorf("%q is %s", given, got)
 		}
 	}
 }
 
-func TestMoment(t *testing.T) {
+func TestParseTime(t *testing.T) {
 	for given, want := range map[string]string{
 		"2030-01-31T12:00:00Z": "2030-01-31T12:00:00Z", "2030-01-31T12:00:00+02:00": "2030-01-31T10:00:00Z", " 2030-01-31T12:00:00Z ": "2030-01-31T12:00:00Z",
 		"2030-01-31T12:00": "2030-01-31T12:00:00Z", "2030-01-31T12:00:30": "2030-01-31T12:00:30Z", "2030-01-31 12:00": "2030-01-31T12:00:00Z",
@@ -89,32 +89,32 @@ func TestMoment(t *testing.T) {
 		"31.1.2030": "2030-02-01T00:00:00Z", "31 Jan 2030": "2030-02-01T00:00:00Z", "31 January 2030": "2030-02-01T00:00:00Z", "Jan 31, 2030": "2030-02-01T00:00:00Z",
 		"January 31, 2030": "2030-02-01T00:00:00Z", "20300131": "2030-02-01T00:00:00Z", `"2030-01-31"`: "2030-02-01T00:00:00Z", "2030-12-31": "2031-01-01T00:00:00Z",
 		"2028-02-29": "2028-03-01T00:00:00Z",
-		"":           refused, "soon": refused, "01/02/2030": refused, "2030": refused, "2029-02-29": refused, "31.01.30": refused, "12:00": refused, "2030-01-31T25:00:00Z": refused,
-		"2030-01-31, 2030-02-01": refused,
+		"":           rejected, "soon": rejected, "01/02/2030": rejected, "2030": rejected, "2029-02-29": rejected, "31.01.30": rejected, "12:00": rejected, "2030-01-31T25:00:00Z": rejected,
+		"2030-01-31, 2030-02-01": rejected,
 	} {
-		got := refused
-		if at, err := text.Moment(given); err == nil {
+		got := rejected
+		if at, err := text.ParseTime(given); err == nil {
 			got = at.UTC().Format(time.RFC3339)
 		}
 		if got != want {
 			t.Errorf("%q is %s, want %s", given, got, want)
 		}
 	}
-	if begin, err := text.Day("2030-01-31"); err != nil || begin.Format(time.RFC3339) != "2030-01-31T00:00:00Z" {
+	if begin, err := text.ParseDate("2030-01-31"); err != nil || begin.Format(time.RFC3339) != "2030-01-31T00:00:00Z" {
 		t.Errorf("the day begins %s, %v", begin, err)
 	}
 }
 
-func TestChoices(t *testing.T) {
-	among := []string{"sign-in", "domains", "changes_requested", "DELETE"}
+func TestParseChoices(t *testing.T) {
+	allowed := []string{"sign-in", "domains", "changes_requested", "DELETE"}
 	for given, want := range map[string]string{
 		"sign-in": "sign-in", "Sign-In": "sign-in", "sign_in": "sign-in", "sign in": "sign-in", " sign-in ": "sign-in", `"sign-in"`: "sign-in",
 		"sign-in, domains": "sign-in | domains", "sign-in;domains": "sign-in | domains", "domains sign-in": "domains | sign-in", "“domains”": "domains", `"sign-in, domains"`: "sign-in | domains",
 		"changes requested": "changes_requested", "Changes-Requested": "changes_requested", "delete": "DELETE",
-		"": refused, "signin": refused, "sign-in, teams": refused, ",": refused,
+		"": rejected, "signin": rejected, "sign-in, teams": rejected, ",": rejected,
 	} {
-		got := refused
-		if all, err := text.Choices(given, among); err == nil {
+		got := rejected
+		if all, err := text.ParseChoices(given, allowed); err == nil {
 			got = strings.Join(all, " | ")
 		}
 		if got != want {
@@ -135,16 +135,16 @@ func FuzzKinds(f *testing.F) {
 		if !ok {
 			return
 		}
-		begun := time.Now()
-		one, err := k.Read(strings.Repeat(given, 10))
-		if all, failed := k.List(given); failed == nil && err == nil {
+		start := time.Now()
+		one, err := k.Parse(strings.Repeat(given, 10))
+		if all, listErr := k.ParseList(given); listErr == nil && err == nil {
 			for _, part := range append(all, one) {
-				if again, err := k.Read(part); err != nil || again != part {
-					t.Errorf("%s: %q was read as %q, and that as %q, %v", kind, given, part, again, err)
+				if reparsed, err := k.Parse(part); err != nil || reparsed != part {
+					t.Errorf("%s: %q was read as %q, and that as %q, %v", kind, given, part, reparsed, err)
 				}
 			}
 		}
-		if took := time.Since(begun); took > time.Second && len(given) < 10_000 {
+		if took := time.Since(start); took > time.Second && len(given) < 10_000 {
 			t.Errorf("%s: %d bytes took %s", kind, len(given), took)
 		}
 	})
@@ -155,12 +155,12 @@ func FuzzDuration(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, given string) {
-		d, err := text.Duration(given)
+		d, err := text.ParseDuration(given)
 		if err != nil {
 			return
 		}
-		if again, err := text.Duration(d.String()); err != nil || again != d {
-			t.Fatalf("%q is %s, which is %s, %v", given, d, again, err)
+		if reparsed, err := text.ParseDuration(d.String()); err != nil || reparsed != d {
+			t.Fatalf("%q is %s, which is %s, %v", given, d, reparsed, err)
 		}
 		if std, err := time.ParseDuration(given); err == nil && std != d {
 			t.Fatalf("%q is %s, not %s", given, std, d)

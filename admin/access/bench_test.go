@@ -19,13 +19,13 @@ import (
 
 // The organization of the benchmarks: everybody is in ten groups, and in manual mode 500 groups lead to teams.
 const (
-	manyPeople   = 100_000
-	manyGroups   = 5000
-	manyMappings = 500
-	groupsEach   = 10
+	benchUsers    = 100_000
+	benchGroups   = 5000
+	benchMappings = 500
+	groupsPerUser = 10
 )
 
-func personID(i int) directory.ResourceID {
+func benchUserID(i int) directory.ResourceID {
 	return directory.ResourceID(fmt.Sprintf("2819c223-7f76-453a-919d-%012d", i))
 }
 
@@ -35,42 +35,42 @@ func groupID(i int) directory.ResourceID {
 
 func teamID(i int) directory.TeamID { return directory.TeamID(fmt.Sprintf("%032x", i)) }
 
-// crowd makes the organization, in auto mode.
-func crowd(b *testing.B) *fsmtest.Ledger {
+// newBenchLedger makes the organization, in auto mode.
+func newBenchLedger(b *testing.B) *fsmtest.Ledger {
 	l := fsmtest.New(b, state.Identity{Region: "eu", Cluster: "cluster-1"}, command.FourthLevel)
-	l.Must(acme, &command.CreateOrganization{})
-	for i := range manyPeople {
+	l.MustApply(acme, &command.CreateOrganization{})
+	for i := range benchUsers {
 		name := fmt.Sprintf("firstname.lastname.%d@customer.example", i)
-		l.Must(acme, &command.CreateUser{ID: personID(i), Source: directory.SourceSCIM, UserFields: command.UserFields{
+		l.MustApply(acme, &command.CreateUser{ID: benchUserID(i), Source: directory.SourceSCIM, UserFields: command.UserFields{
 			Active: true, UserName: name, UserNameKey: name, Emails: []string{name}, Attributes: "{}",
 		}})
 	}
-	for i := range manyGroups {
-		members := make([]directory.ResourceID, 0, manyPeople*groupsEach/manyGroups)
+	for i := range benchGroups {
+		members := make([]directory.ResourceID, 0, benchUsers*groupsPerUser/benchGroups)
 		for j := range cap(members) {
-			members = append(members, personID((i*7919+j*499)%manyPeople))
+			members = append(members, benchUserID((i*7919+j*499)%benchUsers))
 		}
 		name := fmt.Sprintf("group %d of the customer", i)
-		l.Must(acme, &command.CreateGroup{
+		l.MustApply(acme, &command.CreateGroup{
 			ID: groupID(i), Source: directory.SourceSCIM, Members: members,
 			GroupFields: command.GroupFields{DisplayName: name, DisplayNameKey: name, ExternalID: name},
 		})
 	}
-	for i := range manyMappings {
+	for i := range benchMappings {
 		name := fmt.Sprintf("team %d", i)
-		l.Must(acme, &command.PutTeam{ID: teamID(i), TeamFields: directory.TeamFields{Name: name}, NameKey: name})
+		l.MustApply(acme, &command.PutTeam{ID: teamID(i), TeamFields: directory.TeamFields{Name: name}, NameKey: name})
 	}
 	l.Advance(time.Minute)
 	for range directory.MaxSyncRows / directory.MaxSyncBatch { // the log is full, of later changes
-		l.Must(acme, &command.AppendSyncLog{Rows: make([]directory.SyncRow, directory.MaxSyncBatch)})
+		l.MustApply(acme, &command.AppendSyncLog{Rows: make([]directory.SyncRow, directory.MaxSyncBatch)})
 	}
 	return l
 }
 
-// manual leads a tenth of the groups to teams, and some to a role.
-func manual() directory.AccessSettings {
+// manualBenchSettings leads a tenth of the groups to teams, and some to a role.
+func manualBenchSettings() directory.AccessSettings {
 	s := directory.AccessSettings{Mode: directory.AccessManual}
-	for i := range manyMappings {
+	for i := range benchMappings {
 		s.Manual.Teams = append(s.Manual.Teams, directory.GroupTeam{Group: groupID(i * 10), Team: teamID(i), Role: directory.RoleMember})
 		s.Manual.Roles = append(s.Manual.Roles, directory.GroupRole{Group: groupID(i), Role: directory.RoleAdministrator})
 	}
@@ -88,7 +88,7 @@ func cpuTime(b *testing.B) int64 {
 
 // BenchmarkAccess measures what the organization's size makes slow, in both modes.
 func BenchmarkAccess(b *testing.B) {
-	l := crowd(b)
+	l := newBenchLedger(b)
 	run := func(name string, mode directory.AccessMode, measure func(b *testing.B)) {
 		b.Run(name+"/"+mode.String(), func(b *testing.B) {
 			before := cpuTime(b)
@@ -97,10 +97,10 @@ func BenchmarkAccess(b *testing.B) {
 		})
 	}
 	organization := func() *state.Organization { o, _ := l.FSM.View().Organization(acme); return o }
-	for _, settings := range []directory.AccessSettings{{}, manual()} {
+	for _, settings := range []directory.AccessSettings{{}, manualBenchSettings()} {
 		now := directory.Time(l.Now().UnixMicro())
 		save := func() {
-			l.Must(acme, &command.PutAccess{ExpectVersion: organization().Rules().Settings().Version, Settings: settings})
+			l.MustApply(acme, &command.PutAccess{ExpectVersion: organization().Rules().Settings().Version, Settings: settings})
 		}
 		save()
 		run("save settings", settings.Mode, func(b *testing.B) {
@@ -111,7 +111,7 @@ func BenchmarkAccess(b *testing.B) {
 		o := organization()
 		run("person", settings.Mode, func(b *testing.B) {
 			for i := 0; b.Loop(); i++ {
-				user, _ := o.User(personID(i * 7919 % manyPeople))
+				user, _ := o.User(benchUserID(i * 7919 % benchUsers))
 				o.Access(user, now)
 			}
 		})
@@ -121,21 +121,21 @@ func BenchmarkAccess(b *testing.B) {
 				return settings.Mode == directory.AccessAuto && t.Group == nil // nobody is in it
 			})
 			for i := 0; b.Loop(); i++ {
-				at := api.At{Organization: string(acme), ID: string(teams[i*7919%len(teams)].ID), Caller: api.Caller{Authority: api.Operator}}
-				if page, err := service.ListMembers(b.Context(), at, api.Paging{PageSize: 100}); err != nil || len(page.Members) != 100 {
+				call := api.Call{Organization: string(acme), ID: string(teams[i*7919%len(teams)].ID), Caller: api.Caller{Authority: api.Operator}}
+				if page, err := service.ListMembers(b.Context(), call, api.Paging{PageSize: 100}); err != nil || len(page.Members) != 100 {
 					b.Fatal(len(page.Members), err)
 				}
 			}
 		})
 		run("preview of the other mode", settings.Mode, func(b *testing.B) {
-			other := manual()
+			other := manualBenchSettings()
 			if settings.Mode == directory.AccessManual {
 				other = directory.AccessSettings{}
 			}
 			b.ReportAllocs()
 			for b.Loop() {
-				then := after(l.FSM.View(), &command.PutAccess{ExpectVersion: o.Rules().Settings().Version, Settings: other})
-				access.Compare(o, then, access.Ask{Size: 100, Now: now})
+				changed := dryRunAll(l.FSM.View(), &command.PutAccess{ExpectVersion: o.Rules().Settings().Version, Settings: other})
+				access.Compare(o, changed, access.CompareOptions{Size: 100, Now: now})
 			}
 		})
 	}

@@ -21,17 +21,17 @@ type Difference struct {
 	Owners int // how many owners there are afterwards, the root user among them; 0 if an organization is compared with itself
 	Teams  []TeamDifference
 	Roles  []RoleDifference
-	Page   []Person // the next Ask.Size people whose access changes
-	More   bool     // there are others after them
-	Digest string   // equal if, and only if, the same people gain and lose the same
+	Page   []UserDifference // the next Ask.Size people whose access changes
+	More   bool             // there are others after them
+	Digest string           // equal if, and only if, the same people gain and lose the same
 }
 
 // TeamDifference is what changes in a team.
 type TeamDifference struct {
-	ID         directory.TeamID
-	Name       string
-	New, Gone  bool
-	Gain, Lose int // people who join or become its administrators, and people who leave or stop being administrators
+	ID           directory.TeamID
+	Name         string
+	New, Removed bool
+	Gain, Lose   int // people who join or become its administrators, and people who leave or stop being administrators
 }
 
 // RoleDifference is what changes for a role in the organization.
@@ -40,51 +40,51 @@ type RoleDifference struct {
 	Gain, Lose int
 }
 
-// Person is somebody whose access changes.
-type Person struct {
+// UserDifference is somebody whose access changes.
+type UserDifference struct {
 	User          *directory.User
 	Before, After directory.Access
 }
 
-// Ask says which page of people a comparison gives.
-type Ask struct {
+// CompareOptions says which page of people a comparison gives.
+type CompareOptions struct {
 	Size   int
 	Source directory.Source // of the last person of the page before; people come by source and number
 	Number directory.Number
 	Now    directory.Time
 }
 
-// turned reports whether a person is on an earlier page.
-func (a *Ask) turned(user *directory.User) bool {
-	return user.Source < a.Source || user.Source == a.Source && user.Number <= a.Number
+// isOnEarlierPage reports whether a person is on an earlier page.
+func (opts *CompareOptions) isOnEarlierPage(user *directory.User) bool {
+	return user.Source < opts.Source || user.Source == opts.Source && user.Number <= opts.Number
 }
 
 // Compare derives what everybody may do before and after a change, which may convert people, or bring some and take others away. It keeps sums
 // for each team, and one page of people.
-func Compare(before, after *state.Organization, ask Ask) Difference {
+func Compare(before, after *state.Organization, opts CompareOptions) Difference {
 	c := comparison{
-		before: before, after: after, ask: ask, digest: sha256.New(), teams: make(map[directory.TeamID]*TeamDifference), roles: make(map[directory.RoleID]*RoleDifference),
+		before: before, after: after, opts: opts, digest: sha256.New(), teams: make(map[directory.TeamID]*TeamDifference), roles: make(map[directory.RoleID]*RoleDifference),
 	}
 	if before == after {
 		c.People = collections.Count(before.AllUsers())
-		return c.done()
+		return c.result()
 	}
-	c.made()
+	c.compareAutomaticTeams()
 	for user := range before.AllUsers() {
-		c.person(&Person{User: user, Before: before.Access(user, ask.Now), After: accessOf(after, user.Number, ask.Now)})
+		c.compareUser(&UserDifference{User: user, Before: before.Access(user, opts.Now), After: userAccess(after, user.Number, opts.Now)})
 	}
 	for user := range after.AllUsers() {
-		if _, was := before.UserByNumber(user.Number); !was {
-			c.person(&Person{User: user, After: after.Access(user, ask.Now)})
+		if _, existed := before.UserByNumber(user.Number); !existed {
+			c.compareUser(&UserDifference{User: user, After: after.Access(user, opts.Now)})
 		}
 	}
-	return c.done()
+	return c.result()
 }
 
-// accessOf returns a user's access; it is empty if the user does not exist.
-func accessOf(o *state.Organization, n directory.Number, now directory.Time) directory.Access {
-	user, there := o.UserByNumber(n)
-	if !there {
+// userAccess returns a user's access; it is empty if the user does not exist.
+func userAccess(o *state.Organization, n directory.Number, now directory.Time) directory.Access {
+	user, ok := o.UserByNumber(n)
+	if !ok {
 		return directory.Access{}
 	}
 	return o.Access(user, now)
@@ -94,7 +94,7 @@ type comparison struct {
 	Difference
 	before *state.Organization
 	after  *state.Organization
-	ask    Ask
+	opts   CompareOptions
 	digest hash.Hash
 	teams  map[directory.TeamID]*TeamDifference
 	roles  map[directory.RoleID]*RoleDifference
@@ -102,17 +102,17 @@ type comparison struct {
 	gains, loses bool // of the current person
 }
 
-// made notes the teams that groups make by one of the two settings only.
-func (c *comparison) made() {
+// compareAutomaticTeams notes the teams that groups make by one of the two settings only.
+func (c *comparison) compareAutomaticTeams() {
 	for group := range c.before.AllGroups() {
 		id, before := c.before.Rules().TeamOf(group)
 		other, after := c.after.Rules().TeamOf(group)
 		id = cmp.Or(id, other)
-		if _, kept := c.before.KeptTeam(id); before == after || kept {
+		if _, stored := c.before.StoredTeam(id); before == after || stored {
 			continue
 		}
 		team := c.team(id)
-		team.New, team.Gone = after, before
+		team.New, team.Removed = after, before
 		fmt.Fprintf(c.digest, "%s %t\n", id, after)
 	}
 }
@@ -120,42 +120,42 @@ func (c *comparison) made() {
 func (c *comparison) team(id directory.TeamID) *TeamDifference {
 	team, ok := c.teams[id]
 	if !ok {
-		team = &TeamDifference{ID: id, Name: c.name(id)}
+		team = &TeamDifference{ID: id, Name: c.teamName(id)}
 		c.teams[id] = team
 	}
 	return team
 }
 
-// name is what a team will be called, or was if it will be gone.
-func (c *comparison) name(id directory.TeamID) string {
-	kept, stays := c.after.KeptTeam(id)
-	if group, ok := c.before.GroupOfTeam(id); ok && (!stays || c.after.Rules().Makes(group)) {
+// teamName is what a team will be called, or was if it will be gone.
+func (c *comparison) teamName(id directory.TeamID) string {
+	stored, isStored := c.after.StoredTeam(id)
+	if group, ok := c.before.GroupOfTeam(id); ok && (!isStored || c.after.Rules().HasAutoTeam(group)) {
 		return group.DisplayName
 	}
-	if !stays {
+	if !isStored {
 		return c.before.TeamName(id)
 	}
-	return kept.Name
+	return stored.Name
 }
 
-func (c *comparison) person(p *Person) {
+func (c *comparison) compareUser(p *UserDifference) {
 	c.People++
 	c.gains, c.loses = false, false
-	before, after := byID(p.Before.Teams), byID(p.After.Teams)
+	before, after := sortTeamsByID(p.Before.Teams), sortTeamsByID(p.After.Teams)
 	for len(before) > 0 || len(after) > 0 {
 		switch {
 		case len(after) == 0 || len(before) > 0 && before[0].ID < after[0].ID:
-			c.change(p, before[0].ID, before[0].Role, "")
+			c.compareTeamRole(p, before[0].ID, before[0].Role, "")
 			before = before[1:]
 		case len(before) == 0 || after[0].ID < before[0].ID:
-			c.change(p, after[0].ID, "", after[0].Role)
+			c.compareTeamRole(p, after[0].ID, "", after[0].Role)
 			after = after[1:]
 		default:
-			c.change(p, before[0].ID, before[0].Role, after[0].Role)
+			c.compareTeamRole(p, before[0].ID, before[0].Role, after[0].Role)
 			before, after = before[1:], after[1:]
 		}
 	}
-	c.rolesOf(p)
+	c.compareRoles(p)
 	if p.After.Role == directory.RoleOwner {
 		c.Owners++
 	}
@@ -166,21 +166,21 @@ func (c *comparison) person(p *Person) {
 		c.Lose++
 	}
 	switch {
-	case !c.gains && !c.loses || c.ask.turned(p.User):
-	case len(c.Page) < c.ask.Size:
+	case !c.gains && !c.loses || c.opts.isOnEarlierPage(p.User):
+	case len(c.Page) < c.opts.Size:
 		c.Page = append(c.Page, *p)
 	default:
 		c.More = true
 	}
 }
 
-func byID(teams []directory.TeamAccess) []directory.TeamAccess {
+func sortTeamsByID(teams []directory.TeamAccess) []directory.TeamAccess {
 	slices.SortFunc(teams, func(a, b directory.TeamAccess) int { return cmp.Compare(a.ID, b.ID) })
 	return teams
 }
 
-// change notes a person's role in a team before and after; none is empty.
-func (c *comparison) change(p *Person, id directory.TeamID, before, after directory.RoleID) {
+// compareTeamRole notes a person's role in a team before and after; none is empty.
+func (c *comparison) compareTeamRole(p *UserDifference, id directory.TeamID, before, after directory.RoleID) {
 	if before == after {
 		return
 	}
@@ -195,37 +195,37 @@ func (c *comparison) change(p *Person, id directory.TeamID, before, after direct
 	fmt.Fprintf(c.digest, "%d %s %s %s\n", p.User.Number, id, before, after)
 }
 
-// rolesOf notes a person's roles in the organization before and after. Of the ranked ones, a higher one instead of another is no loss.
-func (c *comparison) rolesOf(p *Person) {
+// compareRoles notes a person's roles in the organization before and after. Of the ranked ones, a higher one instead of another is no loss.
+func (c *comparison) compareRoles(p *UserDifference) {
 	before, after := p.Before.Role, p.After.Role
 	c.gains = c.gains || after.Rank() > before.Rank()
 	c.loses = c.loses || after.Rank() < before.Rank()
 	if before != after {
-		c.lose(p, before)
-		c.gain(p, after)
+		c.recordLostRole(p, before)
+		c.recordGainedRole(p, after)
 	}
 	for _, role := range p.Before.Roles {
 		if !slices.Contains(p.After.Roles, role) {
-			c.lose(p, role)
+			c.recordLostRole(p, role)
 			c.loses = true
 		}
 	}
 	for _, role := range p.After.Roles {
 		if !slices.Contains(p.Before.Roles, role) {
-			c.gain(p, role)
+			c.recordGainedRole(p, role)
 			c.gains = true
 		}
 	}
 }
 
-func (c *comparison) lose(p *Person, role directory.RoleID) {
+func (c *comparison) recordLostRole(p *UserDifference, role directory.RoleID) {
 	if role != directory.RoleMember { // which everybody has
 		c.role(role).Lose++
 		fmt.Fprintf(c.digest, "%d -%s\n", p.User.Number, role)
 	}
 }
 
-func (c *comparison) gain(p *Person, role directory.RoleID) {
+func (c *comparison) recordGainedRole(p *UserDifference, role directory.RoleID) {
 	if role != directory.RoleMember {
 		c.role(role).Gain++
 		fmt.Fprintf(c.digest, "%d +%s\n", p.User.Number, role)
@@ -241,7 +241,7 @@ func (c *comparison) role(id directory.RoleID) *RoleDifference {
 	return role
 }
 
-func (c *comparison) done() Difference {
+func (c *comparison) result() Difference {
 	for _, team := range c.teams {
 		c.Teams = append(c.Teams, *team)
 	}

@@ -9,34 +9,34 @@ import (
 	"domicile/fsm/state"
 )
 
-// Count counts the Members of a team. It looks at hardly any record: lists have many teams, and some of them everybody.
-func Count(o *state.Organization, id directory.TeamID, now directory.Time) int {
-	var people []directory.Number
-	for _, group := range groupsOf(o, id) {
-		people = append(people, o.Led(o.Members(group.Number))...)
-		people = append(people, o.Led(slices.Collect(o.RestoredIn(group.Number, 0)))...)
+// CountMembers counts the Members of a team. It looks at hardly any record: lists have many teams, and some of them everybody.
+func CountMembers(o *state.Organization, id directory.TeamID, now directory.Time) int {
+	var numbers []directory.Number
+	for _, group := range teamGroups(o, id) {
+		numbers = append(numbers, o.FilterProvisioned(o.Members(group.Number))...)
+		numbers = append(numbers, o.FilterProvisioned(slices.Collect(o.RestoredMembers(group.Number, 0)))...)
 	}
 	for grant := range o.GrantsIn(id) {
 		if user, ok := o.UserByNumber(grant.User); ok && user.Active && !grant.Override && !grant.Expired(now) {
-			people = append(people, grant.User)
+			numbers = append(numbers, grant.User)
 		}
 	}
-	slices.Sort(people)
-	return len(slices.Compact(people))
+	slices.Sort(numbers)
+	return len(slices.Compact(numbers))
 }
 
-// counts remembers the counts of one organization. Any change of an organization makes a new record of it, and the counts start again. A grant
+// memberCountCache remembers the counts of one organization. Any change of an organization makes a new record of it, and the counts start again. A grant
 // that has ended may be counted until it is swept, which is such a change.
-type counts struct {
+type memberCountCache struct {
 	mu    sync.Mutex
-	of    weak.Pointer[state.Organization] // guarded by mu, as what follows
+	org   weak.Pointer[state.Organization] // guarded by mu, as what follows
 	teams map[directory.TeamID]int
 }
 
-func (c *counts) in(o *state.Organization, id directory.TeamID, now directory.Time) int {
+func (c *memberCountCache) get(o *state.Organization, id directory.TeamID, now directory.Time) int {
 	c.mu.Lock()
-	if c.of.Value() != o {
-		c.of, c.teams = weak.Make(o), make(map[directory.TeamID]int)
+	if c.org.Value() != o {
+		c.org, c.teams = weak.Make(o), make(map[directory.TeamID]int)
 	}
 	teams := c.teams
 	count, known := teams[id]
@@ -44,7 +44,7 @@ func (c *counts) in(o *state.Organization, id directory.TeamID, now directory.Ti
 	if known {
 		return count
 	}
-	count = Count(o, id, now)
+	count = CountMembers(o, id, now)
 	c.mu.Lock()
 	teams[id] = count
 	c.mu.Unlock()

@@ -12,12 +12,12 @@ import (
 )
 
 // ListGroups returns a page of the groups that the identity provider sent, by name. Errors: KindInvalid, KindNotFound.
-func (s *Service) ListGroups(ctx context.Context, at api.At, in api.GroupQuery) (api.Groups, error) {
+func (s *Service) ListGroups(ctx context.Context, call api.Call, in api.GroupQuery) (api.Groups, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.Groups{}, err
 	}
-	o, err := s.Organization(ctx, at)
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.Groups{}, err
 	}
@@ -29,7 +29,7 @@ func (s *Service) ListGroups(ctx context.Context, at api.At, in api.GroupQuery) 
 			if !strings.HasPrefix(group.DisplayNameKey, prefix) {
 				return
 			}
-			if group.Source == directory.SourceSCIM && directory.Like(group.DisplayNameKey, search) && !yield(group) {
+			if group.Source == directory.SourceSCIM && directory.ContainsSpelling(group.DisplayNameKey, search) && !yield(group) {
 				return
 			}
 		}
@@ -38,34 +38,34 @@ func (s *Service) ListGroups(ctx context.Context, at api.At, in api.GroupQuery) 
 		return group.DisplayNameKey > key || group.DisplayNameKey == key && group.Number > directory.Number(last)
 	})
 	groups, next := paging.Take(rows, size, func(g *directory.Group) string {
-		return g.DisplayNameKey + "\x00" + directory.Pair(0, uint32(g.Number))
+		return g.DisplayNameKey + "\x00" + directory.FormatPair(0, uint32(g.Number))
 	})
-	return api.Groups{NextPage: next, Total: collections.Count(all), Groups: collections.Map(groups, func(g *directory.Group) api.Group { return showGroup(o, g) })}, nil
+	return api.Groups{NextPage: next, Total: collections.Count(all), Groups: collections.Map(groups, func(g *directory.Group) api.Group { return toAPIGroup(o, g) })}, nil
 }
 
-// showGroup says what a group leads to by the rules in force.
-func showGroup(o *state.Organization, g *directory.Group) api.Group {
-	shown := api.Group{ID: string(g.ID), DisplayName: g.DisplayName, ExternalID: g.ExternalID}
+// toAPIGroup says what a group leads to by the rules in force.
+func toAPIGroup(o *state.Organization, g *directory.Group) api.Group {
+	out := api.Group{ID: string(g.ID), DisplayName: g.DisplayName, ExternalID: g.ExternalID}
 	if imported, ok := o.Imported(g.ID); ok {
-		shown.SCIMID = imported.SCIMID
+		out.SCIMID = imported.SCIMID
 	}
 	for member := range o.MembersOf(g.Number) {
-		shown.Members++
+		out.Members++
 		if _, isGroup := o.GroupByNumber(member); isGroup {
-			shown.Nested++
+			out.Nested++
 		}
 	}
-	leads := o.Rules().LeadsTo(g)
-	for _, mapping := range leads.Teams {
-		team, ok := Find(o, mapping.Team)
+	targets := o.Rules().TargetsOf(g)
+	for _, mapping := range targets.Teams {
+		team, ok := FindTeam(o, mapping.Team)
 		if ok {
-			shown.Teams = append(shown.Teams, api.GroupTeam{
+			out.Teams = append(out.Teams, api.GroupTeam{
 				Group: string(g.ID), Name: g.DisplayName, Team: string(team.ID), TeamName: team.Name, Role: string(mapping.Role),
 			})
 		}
 	}
-	for _, role := range leads.Roles {
-		shown.Roles = append(shown.Roles, string(role))
+	for _, role := range targets.Roles {
+		out.Roles = append(out.Roles, string(role))
 	}
-	return shown
+	return out
 }

@@ -19,107 +19,109 @@ import (
 	"domicile/internal/collections"
 )
 
-func showLoss(o *state.Organization, l *directory.Loss) api.Loss {
-	shown := api.Loss{
+func toAPILoss(o *state.Organization, l *directory.Loss) api.Loss {
+	out := api.Loss{
 		ID: strconv.FormatUint(l.Seq, 10), Begun: l.Begun.UTC(), Last: l.Last.UTC(), Actor: l.Actor, People: l.People, Memberships: l.Memberships,
-		Much: l.Told, Partial: l.Partial, Restored: l.Restored + l.Given, RestoredBy: l.RestoredBy, Until: (l.Begun + directory.LossLife).UTC(),
+		Much: l.Notified, Partial: l.Partial, Restored: l.Restored + l.Regranted, RestoredBy: l.RestoredBy, Until: (l.Begun + directory.LossRetention).UTC(),
 	}
-	if most := MostlyBy(o, l); most != nil {
-		shown.Because = because(most)
+	if largest := LargestLossStep(o, l); largest != nil {
+		out.LossCause = toAPILossReason(largest)
 	}
-	return shown
+	return out
 }
 
-func because(taking *directory.Taking) api.Because {
-	text, values := taking.Why()
-	return api.Because{Why: fmt.Sprintf(text, values...), Reason: text, Values: values}
+func toAPILossReason(step *directory.LossStep) api.LossCause {
+	text, values := step.Describe()
+	return api.LossCause{Why: fmt.Sprintf(text, values...), Reason: text, Values: values}
 }
 
-// MostlyBy finds the step of a loss that took something from the most people, of the first thousand; nil: none is known.
-func MostlyBy(o *state.Organization, l *directory.Loss) (most *directory.Taking) {
-	const looked = 1000
+// LargestLossStep finds the step of a loss that took something from the most people, of the first thousand; nil: none is known.
+func LargestLossStep(o *state.Organization, l *directory.Loss) (largest *directory.LossStep) {
+	const maxSteps = 1000
 	n := 0
-	for taking := range o.Takings(l.Seq) {
-		if n++; n > looked {
+	for step := range o.LossSteps(l.Seq) {
+		if n++; n > maxSteps {
 			break
 		}
-		if most == nil || taking.People > most.People {
-			most = taking
+		if largest == nil || step.People > largest.People {
+			largest = step
 		}
 	}
-	return most
+	return largest
 }
 
 // ListLosses returns a page of losses, newest first. Errors: KindInvalid, KindNotFound.
-func (s *Service) ListLosses(ctx context.Context, at api.At, in api.Paging) (api.Losses, error) {
+func (s *Service) ListLosses(ctx context.Context, call api.Call, in api.Paging) (api.Losses, error) {
 	size, older, err := paging.ParseNewestFirst(in)
 	if err != nil {
 		return api.Losses{}, err
 	}
-	o, err := s.Organization(ctx, at)
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.Losses{}, err
 	}
-	rows := collections.Filter(o.Losses(), func(l *directory.Loss) bool { return older(l.Seq, 0) && s.shows(l) })
-	losses, next := paging.Take(rows, size, func(l *directory.Loss) string { return directory.Pair(l.Seq, 0) })
-	return api.Losses{Losses: collections.Map(losses, func(l *directory.Loss) api.Loss { return showLoss(o, l) }), NextPage: next}, nil
+	rows := collections.Filter(o.Losses(), func(l *directory.Loss) bool { return older(l.Seq, 0) && s.isVisible(l) })
+	losses, next := paging.Take(rows, size, func(l *directory.Loss) string { return directory.FormatPair(l.Seq, 0) })
+	return api.Losses{Losses: collections.Map(losses, func(l *directory.Loss) api.Loss { return toAPILoss(o, l) }), NextPage: next}, nil
 }
 
-// shows reports whether a loss is there for people: something can be restored, or still stands.
-func (s *Service) shows(l *directory.Loss) bool { return l.Restored+l.Given > 0 || !l.Expired(s.now()) }
+// isVisible reports whether a loss is there for people: something can be restored, or still stands.
+func (s *Service) isVisible(l *directory.Loss) bool {
+	return l.Restored+l.Regranted > 0 || !l.Expired(s.now())
+}
 
-func (s *Service) loss(ctx context.Context, at api.At) (*state.Organization, *directory.Loss, error) {
-	o, err := s.Organization(ctx, at)
+func (s *Service) findLoss(ctx context.Context, call api.Call) (*state.Organization, *directory.Loss, error) {
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return nil, nil, err
 	}
-	seq, err := strconv.ParseUint(at.ID, 10, 64)
+	seq, err := strconv.ParseUint(call.ID, 10, 64)
 	loss, ok := o.Loss(seq)
-	if err != nil || !ok || !s.shows(loss) {
-		return nil, nil, ledger.NotFound("loss", at.ID)
+	if err != nil || !ok || !s.isVisible(loss) {
+		return nil, nil, ledger.NotFound("loss", call.ID)
 	}
 	return o, loss, nil
 }
 
 // GetLoss returns a loss with a page of those who lost something. Errors: KindInvalid, KindNotFound.
-func (s *Service) GetLoss(ctx context.Context, at api.At, in api.Paging) (api.LossWithPeople, error) {
+func (s *Service) GetLoss(ctx context.Context, call api.Call, in api.Paging) (api.LossWithPeople, error) {
 	size, number, err := paging.ParseNumber(in)
 	if err != nil {
 		return api.LossWithPeople{}, err
 	}
-	o, loss, err := s.loss(ctx, at)
+	o, loss, err := s.findLoss(ctx, call)
 	if err != nil {
 		return api.LossWithPeople{}, err
 	}
-	page, next := paging.Take(s.losers(o, loss, directory.Number(number)), size, func(p loser) string { return paging.FormatNumber(uint32(p.user.Number)) })
-	return api.LossWithPeople{Loss: showLoss(o, loss), Steps: steps(o, loss), NextPage: next, Users: collections.Map(page, func(p loser) api.LossOfUser {
-		return showLoser(o, loss, &p)
+	page, next := paging.Take(s.affectedUsers(o, loss, directory.Number(number)), size, func(p affectedUser) string { return paging.FormatNumber(uint32(p.user.Number)) })
+	return api.LossWithPeople{Loss: toAPILoss(o, loss), Steps: summarizeSteps(o, loss), NextPage: next, Users: collections.Map(page, func(p affectedUser) api.LossOfUser {
+		return toAPIAffectedUser(o, loss, &p)
 	})}, nil
 }
 
-// steps puts together what had one cause: an identity provider sends a request for each person.
-func steps(o *state.Organization, loss *directory.Loss) (steps []api.LossStep) {
-	const most, pause = 200, 10 * time.Second
+// summarizeSteps puts together what had one cause: an identity provider sends a request for each person.
+func summarizeSteps(o *state.Organization, loss *directory.Loss) (steps []api.LossStep) {
+	const maxSteps, maxGap = 200, 10 * time.Second
 	type cause struct {
-		why   string
-		actor string
-		group directory.Number
+		reason string
+		actor  string
+		group  directory.Number
 	}
 	last := make(map[cause]int)
-	for taking := range o.Takings(loss.Seq) {
-		why, at := because(taking), taking.At.UTC()
-		of := cause{why.Why, taking.Actor, taking.Group}
-		if i, ok := last[of]; ok && at.Sub(steps[i].Last) < pause {
+	for raw := range o.LossSteps(loss.Seq) {
+		reason, at := toAPILossReason(raw), raw.At.UTC()
+		key := cause{reason.Why, raw.Actor, raw.Group}
+		if i, ok := last[key]; ok && at.Sub(steps[i].Last) < maxGap {
 			steps[i].Last = at
-			steps[i].People += taking.People
+			steps[i].People += raw.People
 			continue
 		}
-		if len(steps) == most {
+		if len(steps) == maxSteps {
 			break
 		}
-		last[of] = len(steps)
-		step := api.LossStep{At: at, Last: at, Actor: taking.Actor, Request: taking.Request, People: taking.People, Because: why}
-		if group, ok := o.GroupInPlace(taking.Group); ok && taking.Group != 0 {
+		last[key] = len(steps)
+		step := api.LossStep{At: at, Last: at, Actor: raw.Actor, Request: raw.Request, People: raw.People, LossCause: reason}
+		if group, ok := o.ResolveGroup(raw.Group); ok && raw.Group != 0 {
 			step.Group = string(group.ID)
 		}
 		steps = append(steps, step)
@@ -127,27 +129,27 @@ func steps(o *state.Organization, loss *directory.Loss) (steps []api.LossStep) {
 	return steps
 }
 
-// loser is somebody who lost something.
-type loser struct {
+// affectedUser is somebody who lost something.
+type affectedUser struct {
 	user    *directory.User
 	deleted bool
-	lost    []directory.Lost
+	lost    []directory.LossFact
 }
 
-// losers iterates over the people who lost something, from the first number above n, without those who were erased since. When it is too late
+// affectedUsers iterates over the people who lost something, from the first number above n, without those who were erased since. When it is too late
 // to restore more, it has only those for whom something was restored.
-func (s *Service) losers(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[loser] {
-	facts := o.Lost(loss.Seq, n)
+func (s *Service) affectedUsers(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[affectedUser] {
+	facts := o.LossFacts(loss.Seq, n)
 	if loss.Expired(s.now()) {
-		facts = restored(o, loss, n)
+		facts = restoredFacts(o, loss, n)
 	}
-	return func(yield func(loser) bool) {
-		find := finder(o)
+	return func(yield func(affectedUser) bool) {
+		find := newUserFinder(o)
 		var last directory.Number
-		var lost []directory.Lost
+		var lost []directory.LossFact
 		for fact := range facts {
 			if fact.User != last && last != 0 {
-				if p, ok := find(last); ok && !yield(loser{p.user, p.deleted, lost}) {
+				if p, ok := find(last); ok && !yield(affectedUser{p.user, p.deleted, lost}) {
 					return
 				}
 				lost = nil
@@ -155,100 +157,100 @@ func (s *Service) losers(o *state.Organization, loss *directory.Loss, n director
 			last, lost = fact.User, append(lost, fact)
 		}
 		if p, ok := find(last); ok {
-			yield(loser{p.user, p.deleted, lost})
+			yield(affectedUser{p.user, p.deleted, lost})
 		}
 	}
 }
 
-// restored iterates over what was restored from a loss and still stands by user, from the first above n.
-func restored(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[directory.Lost] {
-	if loss.Given == 0 {
-		return o.RestoredFrom(loss.Seq, n)
+// restoredFacts iterates over what was restored from a loss and still stands by user, from the first above n.
+func restoredFacts(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[directory.LossFact] {
+	if loss.Regranted == 0 {
+		return o.RestoredFromLoss(loss.Seq, n)
 	}
-	all := slices.Collect(o.RestoredFrom(loss.Seq, n))
+	all := slices.Collect(o.RestoredFromLoss(loss.Seq, n))
 	for grant := range o.GrantsAfter(n) {
 		if grant.Loss == loss.Seq {
-			all = append(all, directory.Lost{User: grant.User, Group: directory.LostAccess})
+			all = append(all, directory.LossFact{User: grant.User, Group: directory.LostAccess})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b directory.Lost) int { return cmp.Compare(a.User, b.User) })
+	slices.SortStableFunc(all, func(a, b directory.LossFact) int { return cmp.Compare(a.User, b.User) })
 	return slices.Values(slices.Compact(all))
 }
 
-// finder returns a function that finds people by number, deleted ones too.
-func finder(o *state.Organization) func(directory.Number) (loser, bool) {
+// newUserFinder returns a function that finds people by number, deleted ones too.
+func newUserFinder(o *state.Organization) func(directory.Number) (affectedUser, bool) {
 	deleted := make(map[directory.Number]*directory.User, state.DeletedUsers.Count(o))
 	for row := range o.DeletedUsers() {
 		deleted[row.User.Number] = row.User
 	}
-	return func(number directory.Number) (loser, bool) {
+	return func(number directory.Number) (affectedUser, bool) {
 		if user, ok := o.UserByNumber(number); ok {
-			return loser{user: user}, true
+			return affectedUser{user: user}, true
 		}
 		user, ok := deleted[number]
-		return loser{user: user, deleted: true}, ok
+		return affectedUser{user: user, deleted: true}, ok
 	}
 }
 
-func showLoser(o *state.Organization, loss *directory.Loss, p *loser) api.LossOfUser {
-	shown := api.LossOfUser{ID: string(p.user.ID), UserName: p.user.UserName, State: "active"}
+func toAPIAffectedUser(o *state.Organization, loss *directory.Loss, p *affectedUser) api.LossOfUser {
+	out := api.LossOfUser{ID: string(p.user.ID), UserName: p.user.UserName, State: "active"}
 	switch {
 	case p.deleted:
-		shown.State = "deleted"
+		out.State = "deleted"
 	case !p.user.Active:
-		shown.State = "deactivated"
+		out.State = "deactivated"
 	}
-	now := presently(o, p.user)
-	slices.SortStableFunc(p.lost, func(a, b directory.Lost) int { return cmp.Compare(a.Taking, b.Taking) })
+	current := newCurrentAccess(o, p.user)
+	slices.SortStableFunc(p.lost, func(a, b directory.LossFact) int { return cmp.Compare(a.Step, b.Step) })
 	for _, fact := range p.lost {
-		taking, _ := o.Taking(loss.Seq, fact.Taking)
-		var things []api.LostThing
+		step, _ := o.LossStep(loss.Seq, fact.Step)
+		var items []api.LostThing
 		switch fact.Group {
-		case directory.LostActivity, directory.LostAccount:
-			thing := api.LostThing{What: "account", Now: "lost"}
-			if shown.Account = "deactivated"; fact.Group == directory.LostAccount {
-				shown.Account = "deleted"
+		case directory.LostActiveStatus, directory.LostAccount:
+			item := api.LostThing{What: "account", Now: "lost"}
+			if out.Account = "deactivated"; fact.Group == directory.LostAccount {
+				out.Account = "deleted"
 			}
-			if shown.State == "active" {
-				thing.Now = "returned"
+			if out.State == "active" {
+				item.Now = "returned"
 			}
-			things = append(things, thing)
+			items = append(items, item)
 		case directory.LostAccess:
-			things = now.access(loss, taking)
+			items = current.describeAccess(loss, step)
 		default:
-			group := now.group(fact.Group)
-			if !slices.Contains(shown.Groups, group) {
-				shown.Groups = append(shown.Groups, group)
+			group := current.describeGroup(fact.Group)
+			if !slices.Contains(out.Groups, group) {
+				out.Groups = append(out.Groups, group)
 			}
-			things = append(things, api.LostThing{What: "group", ID: group.ID, Name: group.DisplayName, Now: group.Now})
+			items = append(items, api.LostThing{What: "group", ID: group.ID, Name: group.DisplayName, Now: group.Now})
 		}
-		for _, thing := range things {
-			shown.Lost = append(shown.Lost, taken(thing, taking))
+		for _, item := range items {
+			out.Lost = append(out.Lost, withCause(item, step))
 		}
 	}
-	return shown
+	return out
 }
 
-// taken adds to what somebody lost when, by whom and why.
-func taken(thing api.LostThing, taking *directory.Taking) api.LostThing {
-	if taking == nil {
-		return thing
+// withCause adds to what somebody lost when, by whom and why.
+func withCause(item api.LostThing, step *directory.LossStep) api.LostThing {
+	if step == nil {
+		return item
 	}
-	thing.At, thing.Actor, thing.Request = taking.At.UTCOrNil(), taking.Actor, taking.Request
-	thing.Because = because(taking)
-	return thing
+	item.At, item.Actor, item.Request = step.At.UTCOrNil(), step.Actor, step.Request
+	item.LossCause = toAPILossReason(step)
+	return item
 }
 
-// present is what somebody has now, to be compared with what was lost.
-type present struct {
+// currentAccess is what somebody has now, to be compared with what was lost.
+type currentAccess struct {
 	o        *state.Organization
 	restored map[directory.Number]bool // by group
 	Access   directory.Access
 	grants   []*directory.Grant // that gave something back
 }
 
-func presently(o *state.Organization, user *directory.User) *present {
-	p := &present{o: o, restored: make(map[directory.Number]bool), Access: o.Access(user, 0)}
+func newCurrentAccess(o *state.Organization, user *directory.User) *currentAccess {
+	p := &currentAccess{o: o, restored: make(map[directory.Number]bool), Access: o.Access(user, 0)}
 	for m := range o.MembershipsOf(user.Number) {
 		p.restored[m.Group.Number] = m.Restored != 0
 	}
@@ -260,60 +262,60 @@ func presently(o *state.Organization, user *directory.User) *present {
 	return p
 }
 
-func (p *present) group(number directory.Number) api.LostGroup {
+func (p *currentAccess) describeGroup(number directory.Number) api.LostGroup {
 	group := api.LostGroup{Now: "lost"}
-	if g, ok := p.o.GroupInPlace(number); ok {
+	if g, ok := p.o.ResolveGroup(number); ok {
 		group.ID, group.DisplayName = string(g.ID), g.DisplayName
-		if beside, has := p.restored[g.Number]; has {
-			group.Now = map[bool]string{true: "restored", false: "returned"}[beside]
+		if isRestored, isMember := p.restored[g.Number]; isMember {
+			group.Now = map[bool]string{true: "restored", false: "returned"}[isRestored]
 		}
 	}
 	return group
 }
 
-// access shows a team or a role that was lost. Of an old loss only what was given back is known.
-func (p *present) access(loss *directory.Loss, taking *directory.Taking) (things []api.LostThing) {
-	if taking == nil {
+// describeAccess shows a team or a role that was lost. Of an old loss only what was given back is known.
+func (p *currentAccess) describeAccess(loss *directory.Loss, step *directory.LossStep) (items []api.LostThing) {
+	if step == nil {
 		for _, grant := range p.grants {
 			if grant.Loss == loss.Seq {
-				team, _ := p.o.KeptTeam(grant.Team)
-				things = append(things, accessThing(&directory.Taking{Team: grant.Team, Role: grant.Role}, team, "restored"))
+				team, _ := p.o.StoredTeam(grant.Team)
+				items = append(items, toAPILostAccess(&directory.LossStep{Team: grant.Team, Role: grant.Role}, team, "restored"))
 			}
 		}
-		return things
+		return items
 	}
-	now := "lost"
-	if taking.Held(p.Access) {
-		now = "returned"
-		if slices.ContainsFunc(p.grants, func(g *directory.Grant) bool { return g.Team == taking.Team && g.Role == taking.Role }) {
-			now = "restored"
+	status := "lost"
+	if step.IsCoveredBy(p.Access) {
+		status = "returned"
+		if slices.ContainsFunc(p.grants, func(g *directory.Grant) bool { return g.Team == step.Team && g.Role == step.Role }) {
+			status = "restored"
 		}
 	}
-	return append(things, accessThing(taking, nil, now))
+	return append(items, toAPILostAccess(step, nil, status))
 }
 
-func accessThing(taking *directory.Taking, kept *directory.Team, now string) api.LostThing {
-	thing := api.LostThing{What: "role", Role: string(taking.Role), Now: now}
-	if taking.Team != "" {
-		thing.What, thing.ID, thing.Name = "team", string(taking.Team), taking.TeamName
-		if kept != nil {
-			thing.Name = kept.Name
+func toAPILostAccess(step *directory.LossStep, team *directory.Team, status string) api.LostThing {
+	item := api.LostThing{What: "role", Role: string(step.Role), Now: status}
+	if step.Team != "" {
+		item.What, item.ID, item.Name = "team", string(step.Team), step.TeamName
+		if team != nil {
+			item.Name = team.Name
 		}
 	}
-	return thing
+	return item
 }
 
 // RestoreLoss gives people back what they lost: places in groups beside what the identity provider says, teams and roles by hand. Errors:
 // KindNotFound; KindInvalid for somebody who lost nothing, and for a group through which nobody did; KindTooLarge.
-func (s *Service) RestoreLoss(ctx context.Context, at api.At, in api.LossRestoration) (api.LossRestored, error) {
-	o, loss, err := s.loss(ctx, at)
+func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRestoration) (api.LossRestored, error) {
+	o, loss, err := s.findLoss(ctx, call)
 	if err != nil {
 		return api.LossRestored{}, err
 	}
 	if loss.Expired(s.now()) {
 		return api.LossRestored{}, directory.Errorf(directory.KindConflict, "", "it is too late to restore more: losses are kept for 30 days")
 	}
-	part, err := partOf(o, loss, &in)
+	part, err := parseLossPart(o, loss, &in)
 	if err != nil {
 		return api.LossRestored{}, err
 	}
@@ -323,15 +325,15 @@ func (s *Service) RestoreLoss(ctx context.Context, at api.At, in api.LossRestora
 	}
 	var ids []directory.ResourceID
 	leftOut := 0
-	for p := range s.losers(o, loss, 0) {
+	for p := range s.affectedUsers(o, loss, 0) {
 		id := string(p.user.ID)
-		meant := slices.DeleteFunc(p.lost, func(fact directory.Lost) bool {
-			taking, _ := o.Taking(loss.Seq, fact.Taking)
-			return !part.Has(loss, fact, taking)
+		selected := slices.DeleteFunc(p.lost, func(fact directory.LossFact) bool {
+			step, _ := o.LossStep(loss.Seq, fact.Step)
+			return !part.Matches(loss, fact, step)
 		})
 		switch {
-		case len(in.Users) > 0 && !wanted[id], len(meant) == 0:
-		case p.deleted || !p.user.Active || !o.Rules().Provisions(p.user) && !slices.ContainsFunc(meant, directory.Lost.OfAccess):
+		case len(in.Users) > 0 && !wanted[id], len(selected) == 0:
+		case p.deleted || !p.user.Active || !o.Rules().GroupsApplyTo(p.user) && !slices.ContainsFunc(selected, directory.LossFact.IsTeamOrRole):
 			leftOut++
 		default:
 			ids = append(ids, p.user.ID)
@@ -340,31 +342,31 @@ func (s *Service) RestoreLoss(ctx context.Context, at api.At, in api.LossRestora
 	}
 	for _, id := range in.Users {
 		if wanted[id] {
-			return api.LossRestored{}, directory.Errorf(directory.KindInvalid, "users", "user %q lost nothing in this loss", directory.Cut(id, 128))
+			return api.LossRestored{}, directory.Errorf(directory.KindInvalid, "users", "user %q lost nothing in this loss", directory.Truncate(id, 128))
 		}
 	}
-	for some := range slices.Chunk(ids, directory.MaxLossBatch) {
-		if _, err := s.Propose(ctx, at, &command.RestoreLoss{Loss: loss.Seq, Users: some, Part: part}); err != nil {
+	for batch := range slices.Chunk(ids, directory.MaxLossBatch) {
+		if _, err := s.Propose(ctx, call, &command.RestoreLoss{Loss: loss.Seq, Users: batch, Part: part}); err != nil {
 			return api.LossRestored{}, err
 		}
 	}
-	o, loss, err = s.loss(ctx, at)
+	o, loss, err = s.findLoss(ctx, call)
 	if err != nil {
 		return api.LossRestored{}, err
 	}
-	return api.LossRestored{Loss: showLoss(o, loss), LeftOut: leftOut}, nil
+	return api.LossRestored{Loss: toAPILoss(o, loss), LeftOut: leftOut}, nil
 }
 
-// partOf says which facts of a loss a person means.
-func partOf(o *state.Organization, loss *directory.Loss, in *api.LossRestoration) (part directory.LossPart, err error) {
-	part.From, part.Until = timeOf(in.Since), timeOf(in.Until)
+// parseLossPart says which facts of a loss a person means.
+func parseLossPart(o *state.Organization, loss *directory.Loss, in *api.LossRestoration) (part directory.LossSelector, err error) {
+	part.From, part.Until = toLedgerTime(in.Since), toLedgerTime(in.Until)
 	if in.Until != nil {
 		part.Until = max(part.Until, 1)
 	}
 	for i, name := range in.Groups {
-		found := groupsLost(o, loss, strings.TrimSpace(name))
+		found := findLossGroups(o, loss, strings.TrimSpace(name))
 		if len(found) == 0 {
-			return part, directory.Errorf(directory.KindInvalid, fmt.Sprintf("groups.%d", i), "nobody lost anything through a group %q in this loss", directory.Cut(name, 128))
+			return part, directory.Errorf(directory.KindInvalid, fmt.Sprintf("groups.%d", i), "nobody lost anything through a group %q in this loss", directory.Truncate(name, 128))
 		}
 		part.Groups = append(part.Groups, found...)
 	}
@@ -373,38 +375,38 @@ func partOf(o *state.Organization, loss *directory.Loss, in *api.LossRestoration
 	return part, nil
 }
 
-// groupsLost finds the groups of a loss that have a name now, had it then, or have it as their id.
-func groupsLost(o *state.Organization, loss *directory.Loss, name string) (found []directory.Number) {
-	key, looked := directory.Fold(name), make(map[directory.Number]bool)
-	look := func(number directory.Number, then string) {
-		group, ok := o.GroupInPlace(number)
-		if then != "" && directory.Fold(then) == key || ok && (group.DisplayNameKey == key || string(group.ID) == name) {
+// findLossGroups finds the groups of a loss that have a name now, had it then, or have it as their id.
+func findLossGroups(o *state.Organization, loss *directory.Loss, name string) (found []directory.Number) {
+	key, checked := directory.Fold(name), make(map[directory.Number]bool)
+	check := func(number directory.Number, oldName string) {
+		group, ok := o.ResolveGroup(number)
+		if oldName != "" && directory.Fold(oldName) == key || ok && (group.DisplayNameKey == key || string(group.ID) == name) {
 			found = append(found, number)
 		}
-		looked[number] = true
+		checked[number] = true
 	}
-	for taking := range o.Takings(loss.Seq) {
-		if taking.Group != 0 {
-			look(taking.Group, taking.GroupName)
+	for step := range o.LossSteps(loss.Seq) {
+		if step.Group != 0 {
+			check(step.Group, step.GroupName)
 		}
 	}
-	for fact := range o.Lost(loss.Seq, 0) {
-		if fact.OfGroup() && !looked[fact.Group] {
-			look(fact.Group, "")
+	for fact := range o.LossFacts(loss.Seq, 0) {
+		if fact.IsMembership() && !checked[fact.Group] {
+			check(fact.Group, "")
 		}
 	}
 	return found
 }
 
 // EndRestoration takes away again what was restored. Errors: KindNotFound.
-func (s *Service) EndRestoration(ctx context.Context, at api.At, in api.RestorationEnd) (api.None, error) {
-	o, loss, err := s.loss(ctx, at)
+func (s *Service) EndRestoration(ctx context.Context, call api.Call, in api.RestorationEnd) (api.None, error) {
+	o, loss, err := s.findLoss(ctx, call)
 	if err != nil {
 		return api.None{}, err
 	}
 	var ids []directory.ResourceID
-	find := finder(o)
-	for fact := range restored(o, loss, 0) {
+	find := newUserFinder(o)
+	for fact := range restoredFacts(o, loss, 0) {
 		p, ok := find(fact.User)
 		if ok && (in.User == "" || in.User == string(p.user.ID)) && !slices.Contains(ids[max(0, len(ids)-1):], p.user.ID) { // they come by user
 			ids = append(ids, p.user.ID)
@@ -413,8 +415,8 @@ func (s *Service) EndRestoration(ctx context.Context, at api.At, in api.Restorat
 	if in.User != "" && len(ids) == 0 {
 		return api.None{}, ledger.NotFound("restored membership of user", in.User)
 	}
-	for some := range slices.Chunk(ids, directory.MaxLossBatch) {
-		if _, err := s.Propose(ctx, at, &command.EndRestored{Loss: loss.Seq, Users: some}); err != nil {
+	for batch := range slices.Chunk(ids, directory.MaxLossBatch) {
+		if _, err := s.Propose(ctx, call, &command.EndRestored{Loss: loss.Seq, Users: batch}); err != nil {
 			return api.None{}, err
 		}
 	}

@@ -12,14 +12,14 @@ import (
 
 // Members iterates over the people in a team in the order of their numbers, from the first above after.
 func Members(o *state.Organization, id directory.TeamID, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
-	return people(sourcesOf(o, id, now), after)
+	return mergeUsers(teamMemberSources(o, id, now), after)
 }
 
-// people iterates over the users in sources, in the order of their numbers, from the first above after.
-func people(sources []source, after directory.Number) iter.Seq[*directory.User] {
+// mergeUsers iterates over the users in sources, in the order of their numbers, from the first above after.
+func mergeUsers(sources []userSource, after directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for {
-			users, more := merge(sources, after)
+			users, more := mergeBatch(sources, after)
 			for _, user := range users {
 				if !yield(user) {
 					return
@@ -33,11 +33,11 @@ func people(sources []source, after directory.Number) iter.Seq[*directory.User] 
 	}
 }
 
-// source iterates over people who are active, in the order of their numbers, from the first above n.
-type source func(n directory.Number) iter.Seq[*directory.User]
+// userSource iterates over people who are active, in the order of their numbers, from the first above n.
+type userSource func(n directory.Number) iter.Seq[*directory.User]
 
-// active finds the people with these numbers who are active. Groups as members are nobody.
-func active(o *state.Organization, numbers iter.Seq[directory.Number]) iter.Seq[*directory.User] {
+// activeUsers finds the people with these numbers who are active. Groups as members are nobody.
+func activeUsers(o *state.Organization, numbers iter.Seq[directory.Number]) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for number := range numbers {
 			if user, ok := o.UserByNumber(number); ok && user.Active && !yield(user) {
@@ -47,23 +47,23 @@ func active(o *state.Organization, numbers iter.Seq[directory.Number]) iter.Seq[
 	}
 }
 
-// inGroup returns the provisioned and the restored members of a group.
-func inGroup(o *state.Organization) []func(group, n directory.Number) iter.Seq[directory.Number] {
-	return []func(group, n directory.Number) iter.Seq[directory.Number]{o.MembersAfter, o.RestoredIn}
+// groupMemberIterators returns the provisioned and the restored members of a group.
+func groupMemberIterators(o *state.Organization) []func(group, n directory.Number) iter.Seq[directory.Number] {
+	return []func(group, n directory.Number) iter.Seq[directory.Number]{o.MembersAfter, o.RestoredMembers}
 }
 
-// sourcesOf returns what puts people in a team: groups of the identity provider's, and grants.
-func sourcesOf(o *state.Organization, id directory.TeamID, now directory.Time) []source {
-	var sources []source
-	for _, group := range groupsOf(o, id) {
-		for _, members := range inGroup(o) {
+// teamMemberSources returns what puts people in a team: groups of the identity provider's, and grants.
+func teamMemberSources(o *state.Organization, id directory.TeamID, now directory.Time) []userSource {
+	var sources []userSource
+	for _, group := range teamGroups(o, id) {
+		for _, members := range groupMemberIterators(o) {
 			sources = append(sources, func(n directory.Number) iter.Seq[*directory.User] {
-				return collections.Filter(active(o, members(group.Number, n)), o.Rules().Provisions)
+				return collections.Filter(activeUsers(o, members(group.Number, n)), o.Rules().GroupsApplyTo)
 			})
 		}
 	}
 	return append(sources, func(n directory.Number) iter.Seq[*directory.User] {
-		return active(o, func(yield func(directory.Number) bool) {
+		return activeUsers(o, func(yield func(directory.Number) bool) {
 			for grant := range o.GrantsInAfter(id, n) {
 				if !grant.Override && !grant.Expired(now) && !yield(grant.User) {
 					return
@@ -73,15 +73,15 @@ func sourcesOf(o *state.Organization, id directory.TeamID, now directory.Time) [
 	})
 }
 
-// groupsOf lists the groups that lead to a team.
-func groupsOf(o *state.Organization, id directory.TeamID) (groups []*directory.Group) {
-	if g, made := makerOf(o, id); made {
+// teamGroups lists the groups that lead to a team.
+func teamGroups(o *state.Organization, id directory.TeamID) (groups []*directory.Group) {
+	if g, ok := findSourceGroup(o, id); ok {
 		groups = append(groups, g)
 	}
 	if o.Rules().Settings().Waiting {
 		return groups
 	}
-	for _, mapping := range o.Rules().Feeding(id) {
+	for _, mapping := range o.Rules().MappingsTo(id) {
 		if g, ok := o.GroupByOrigin(mapping.Group); ok {
 			groups = append(groups, g)
 		}
@@ -89,15 +89,15 @@ func groupsOf(o *state.Organization, id directory.TeamID) (groups []*directory.G
 	return groups
 }
 
-// merge returns the next people of all sources, in order and each once, and whether there may be more.
-func merge(sources []source, after directory.Number) (users []*directory.User, more bool) {
-	const most = 128 // of each source: a little more than a page
+// mergeBatch returns the next people of all sources, in order and each once, and whether there may be more.
+func mergeBatch(sources []userSource, after directory.Number) (users []*directory.User, more bool) {
+	const batchSize = 128 // of each source: a little more than a page
 	end := ^directory.Number(0)
 	for _, source := range sources {
-		taken := 0
+		count := 0
 		for user := range source(after) {
 			users = append(users, user)
-			if taken++; taken == most { // what is beyond its last one, other sources may have before it
+			if count++; count == batchSize { // what is beyond its last one, other sources may have before it
 				end, more = min(end, user.Number), true
 				break
 			}

@@ -18,8 +18,8 @@ type Filter struct {
 	Role directory.RoleID // empty: whichever
 }
 
-// Passes reports whether somebody has the role and is in the team.
-func (f Filter) Passes(o *state.Organization, user *directory.User, now directory.Time) bool {
+// Matches reports whether somebody has the role and is in the team.
+func (f Filter) Matches(o *state.Organization, user *directory.User, now directory.Time) bool {
 	if f == (Filter{}) {
 		return true
 	}
@@ -33,23 +33,23 @@ func (f Filter) Candidates(o *state.Organization, after directory.Number, now di
 	if f.Team != "" {
 		return Members(o, f.Team, after, now)
 	}
-	return people(holdersOf(o, f.Role), after)
+	return mergeUsers(roleHolderSources(o, f.Role), after)
 }
 
-// holdersOf returns what may give people a role in the organization.
-func holdersOf(o *state.Organization, role directory.RoleID) []source {
+// roleHolderSources returns what may give people a role in the organization.
+func roleHolderSources(o *state.Organization, role directory.RoleID) []userSource {
 	if role == o.Rules().DefaultRole() {
-		return []source{func(n directory.Number) iter.Seq[*directory.User] {
-			return collections.Filter(o.UsersMentioning("", n), func(u *directory.User) bool { return u.Active })
+		return []userSource{func(n directory.Number) iter.Seq[*directory.User] {
+			return collections.Filter(o.SearchUsers("", n), func(u *directory.User) bool { return u.Active })
 		}}
 	}
-	var sources []source
+	var sources []userSource
 	add := func(numbers func(n directory.Number) iter.Seq[directory.Number]) {
-		sources = append(sources, func(n directory.Number) iter.Seq[*directory.User] { return active(o, numbers(n)) })
+		sources = append(sources, func(n directory.Number) iter.Seq[*directory.User] { return activeUsers(o, numbers(n)) })
 	}
-	for _, mapping := range o.Rules().Settings().InForce().Roles {
+	for _, mapping := range o.Rules().Settings().ActiveRules().Roles {
 		if group, ok := o.GroupByOrigin(mapping.Group); ok && mapping.Role == role {
-			for _, members := range inGroup(o) {
+			for _, members := range groupMemberIterators(o) {
 				add(func(n directory.Number) iter.Seq[directory.Number] { return members(group.Number, n) })
 			}
 		}
@@ -71,38 +71,38 @@ func holdersOf(o *state.Organization, role directory.RoleID) []source {
 	return sources
 }
 
-// Called finds a team by its id, or by a name that no other one has. Errors: KindInvalid with the field.
-func Called(o *state.Organization, field, name string) (Team, error) {
-	if team, ok := Find(o, directory.TeamID(name)); ok {
+// ResolveTeam finds a team by its id, or by a name that no other one has. Errors: KindInvalid with the field.
+func ResolveTeam(o *state.Organization, field, name string) (Team, error) {
+	if team, ok := FindTeam(o, directory.TeamID(name)); ok {
 		return team, nil
 	}
 	key := directory.Fold(name)
 	for team := range Teams(o, key) {
 		switch {
 		case team.Key != key:
-		case team.Twin:
+		case team.HasDuplicateName:
 			return Team{}, directory.Errorf(directory.KindInvalid, field, "several teams are called %q: say which by its id", team.Name)
 		default:
 			return team, nil
 		}
 		break
 	}
-	return Team{}, directory.Errorf(directory.KindInvalid, field, "there is no team %q", directory.Cut(name, 128))
+	return Team{}, directory.Errorf(directory.KindInvalid, field, "there is no team %q", directory.Truncate(name, 128))
 }
 
-// Invitation reads the teams and roles that an invited person will get. Errors: KindInvalid with the field; KindForbidden for more than the
+// NewInvitation reads the teams and roles that an invited person will get. Errors: KindInvalid with the field; KindForbidden for more than the
 // caller has.
-func Invitation(o *state.Organization, at api.At, in *api.NewUser) (command.Invitation, error) {
-	invitation := command.Invitation{Expires: timeOf(in.Expires), Confirmed: in.Confirm}
+func NewInvitation(o *state.Organization, call api.Call, in *api.NewUser) (command.Invitation, error) {
+	invitation := command.Invitation{Expires: toLedgerTime(in.Expires), Confirmed: in.Confirm}
 	role := directory.RoleID(in.Role)
 	switch {
-	case in.Confirm && !at.Authority.May(api.Owner):
+	case in.Confirm && !call.Authority.AtLeast(api.Owner):
 		return invitation, directory.Errorf(directory.KindForbidden, "confirm", "only an owner may confirm this")
 	case role != "" && role != directory.RoleMember:
 		invitation.Grants = append(invitation.Grants, command.Grant{Role: role})
 	}
 	for _, invited := range in.Teams {
-		team, err := Called(o, "teams", invited.Team)
+		team, err := ResolveTeam(o, "teams", invited.Team)
 		if err != nil {
 			return invitation, err
 		}

@@ -16,35 +16,35 @@ import (
 	"domicile/fsm/state"
 )
 
-// inTowns tries a property on random organizations at several moments of their lives.
-func inTowns(t *testing.T, property func(w *town)) {
+// checkProperty tries a property on random organizations at several moments of their lives.
+func checkProperty(t *testing.T, property func(w *randomOrg)) {
 	for seed := range uint64(25) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			w := newTown(t, seed)
+			w := newRandomOrg(t, seed)
 			for range 8 {
 				property(w)
-				w.live(8)
+				w.applyRandomCommands(8)
 			}
 		})
 	}
 }
 
-// place is somebody's in a team.
-type place struct {
+// teamMembership is somebody's in a team.
+type teamMembership struct {
 	name string
 	role directory.RoleID
 }
 
-// spec is what somebody may do, without the reasons.
-type spec struct {
+// accessSpec is what somebody may do, without the reasons.
+type accessSpec struct {
 	role  directory.RoleID
 	roles map[directory.RoleID]bool
-	teams map[directory.TeamID]place
+	teams map[directory.TeamID]teamMembership
 }
 
-// specified says what somebody may do by the rules as people are told them: one look at all groups, then one at all that was given.
-func specified(o *state.Organization, s *directory.AccessSettings, user *directory.User, now directory.Time) spec {
-	found := spec{roles: make(map[directory.RoleID]bool), teams: make(map[directory.TeamID]place)}
+// referenceAccess says what somebody may do by the rules as people are told them: one look at all groups, then one at all that was given.
+func referenceAccess(o *state.Organization, s *directory.AccessSettings, user *directory.User, now directory.Time) accessSpec {
+	found := accessSpec{roles: make(map[directory.RoleID]bool), teams: make(map[directory.TeamID]teamMembership)}
 	if !user.Active {
 		return found
 	}
@@ -52,7 +52,7 @@ func specified(o *state.Organization, s *directory.AccessSettings, user *directo
 	higher := func(a, b directory.RoleID) directory.RoleID {
 		return order[max(slices.Index(order, a), slices.Index(order, b))]
 	}
-	hold := func(role directory.RoleID) {
+	addRole := func(role directory.RoleID) {
 		if slices.Contains(order, role) {
 			found.role = higher(found.role, role)
 		} else {
@@ -60,54 +60,54 @@ func specified(o *state.Organization, s *directory.AccessSettings, user *directo
 		}
 	}
 	join := func(team directory.TeamID, role directory.RoleID) {
-		if there, ok := teamsBySettings(o, s)[team]; ok {
-			found.teams[team] = place{there, higher(found.teams[team].role, role)}
+		if name, ok := teamsBySettings(o, s)[team]; ok {
+			found.teams[team] = teamMembership{name, higher(found.teams[team].role, role)}
 		}
 	}
-	in := s.Auto
+	rules := s.Auto
 	if s.Mode == directory.AccessManual {
-		in = s.Manual
+		rules = s.Manual
 	}
-	hold(cmp.Or(in.DefaultRole, directory.RoleMember))
+	addRole(cmp.Or(rules.DefaultRole, directory.RoleMember))
 	if user.Source == directory.SourceRoot {
-		hold(directory.RoleOwner)
+		addRole(directory.RoleOwner)
 	}
 	for group := range o.AllGroups() {
 		if s.Waiting || user.Source != directory.SourceSCIM || !slices.Contains(slices.Collect(o.MembersOf(group.Number)), user.Number) {
 			continue
 		}
-		for _, mapping := range in.Roles {
+		for _, mapping := range rules.Roles {
 			if mapping.Group == group.Origin() {
-				hold(mapping.Role)
+				addRole(mapping.Role)
 			}
 		}
-		for _, mapping := range in.Teams {
+		for _, mapping := range rules.Teams {
 			if mapping.Group == group.Origin() {
 				join(mapping.Team, mapping.Role)
 			}
 		}
-		if makesTeam(s, group) {
-			join(directory.AutomaticTeam(acme, group.Origin()), cmp.Or(in.TeamRole, directory.RoleMember))
+		if groupCreatesTeam(s, group) {
+			join(directory.AutomaticTeam(acme, group.Origin()), cmp.Or(rules.TeamRole, directory.RoleMember))
 		}
 	}
 	for _, overrides := range []bool{false, true} {
 		for grant := range o.AllGrants() {
-			_, there := found.teams[grant.Team]
+			_, isMember := found.teams[grant.Team]
 			switch {
 			case grant.User != user.Number || grant.Override != overrides || grant.Expires != 0 && grant.Expires <= now:
 			case grant.Team == "":
-				hold(grant.Role)
+				addRole(grant.Role)
 			case !grant.Override:
 				join(grant.Team, grant.Role)
-			case there:
-				found.teams[grant.Team] = place{found.teams[grant.Team].name, grant.Role}
+			case isMember:
+				found.teams[grant.Team] = teamMembership{found.teams[grant.Team].name, grant.Role}
 			}
 		}
 	}
 	return found
 }
 
-func makesTeam(s *directory.AccessSettings, group *directory.Group) bool {
+func groupCreatesTeam(s *directory.AccessSettings, group *directory.Group) bool {
 	passes := len(s.Auto.Filter) == 0
 	for _, name := range s.Auto.Filter {
 		pattern := strings.ReplaceAll(regexp.QuoteMeta(name), `\*`, ".*")
@@ -119,11 +119,11 @@ func makesTeam(s *directory.AccessSettings, group *directory.Group) bool {
 // teamsBySettings names the teams that there are: those that are kept, and those that groups make.
 func teamsBySettings(o *state.Organization, s *directory.AccessSettings) map[directory.TeamID]string {
 	teams := make(map[directory.TeamID]string)
-	for kept := range o.KeptTeamsFromName("") {
-		teams[kept.ID] = kept.Name
+	for stored := range o.StoredTeamsFromName("") {
+		teams[stored.ID] = stored.Name
 	}
 	for group := range o.AllGroups() {
-		if makesTeam(s, group) {
+		if groupCreatesTeam(s, group) {
 			teams[directory.AutomaticTeam(acme, group.Origin())] = group.DisplayName
 		}
 	}
@@ -135,96 +135,96 @@ func teamsByScan(o *state.Organization) map[directory.TeamID]string {
 }
 
 // withoutReasons is what Derive says as a spec.
-func withoutReasons(a directory.Access) spec {
-	found := spec{a.Role, make(map[directory.RoleID]bool), make(map[directory.TeamID]place)}
+func withoutReasons(a directory.Access) accessSpec {
+	found := accessSpec{a.Role, make(map[directory.RoleID]bool), make(map[directory.TeamID]teamMembership)}
 	for _, role := range a.Roles {
 		found.roles[role] = true
 	}
 	for _, team := range a.Teams {
-		found.teams[team.ID] = place{team.Name, team.Role}
+		found.teams[team.ID] = teamMembership{team.Name, team.Role}
 	}
 	return found
 }
 
-// everybody derives what all people of an organization may do.
-func everybody(o *state.Organization, now directory.Time) map[directory.ResourceID]spec {
-	all := make(map[directory.ResourceID]spec)
+// deriveAllAccess derives what all people of an organization may do.
+func deriveAllAccess(o *state.Organization, now directory.Time) map[directory.ResourceID]accessSpec {
+	all := make(map[directory.ResourceID]accessSpec)
 	for user := range o.AllUsers() {
 		all[user.ID] = withoutReasons(o.Access(user, now))
 	}
 	return all
 }
 
-func (w *town) equal(what string, got, want any) {
+func (w *randomOrg) wantEqual(label string, got, want any) {
 	w.Helper()
 	if !reflect.DeepEqual(got, want) {
-		w.Fatalf("%s:\n\t%+v\nwant\n\t%+v", what, got, want)
+		w.Fatalf("%s:\n\t%+v\nwant\n\t%+v", label, got, want)
 	}
 }
 
-func TestDerive_specified(t *testing.T) {
-	inTowns(t, func(w *town) {
+func TestDerive_matchesReferenceImplementation(t *testing.T) {
+	checkProperty(t, func(w *randomOrg) {
 		o := w.organization()
-		for _, settings := range []*directory.AccessSettings{o.Rules().Settings(), &w.putAccess().Settings} {
+		for _, settings := range []*directory.AccessSettings{o.Rules().Settings(), &w.randomPutAccess().Settings} {
 			for user := range o.AllUsers() {
 				got := withoutReasons(directory.Derive(directory.NewRules(settings), o, user, w.now()))
-				w.equal(string(user.ID), got, specified(o, settings, user, w.now()))
+				w.wantEqual(string(user.ID), got, referenceAccess(o, settings, user, w.now()))
 			}
 		}
 	})
 }
 
 // A preview tells what is seen after the settings were applied and people converted, whatever the size of its pages.
-func TestCompare_isWhatFollows(t *testing.T) {
-	inTowns(t, func(w *town) {
-		o, next := w.organization(), w.putAccess()
+func TestCompare_matchesAppliedChange(t *testing.T) {
+	checkProperty(t, func(w *randomOrg) {
+		o, next := w.organization(), w.randomPutAccess()
 		for user := range o.AllUsers() {
 			if user.Source != directory.SourceRoot && w.IntN(3) == 0 {
 				next.Convert = append(next.Convert, user.ID)
 			}
 		}
-		then := after(w.FSM.View(), next)
-		if then == nil {
+		changed := dryRunAll(w.FSM.View(), next)
+		if changed == nil {
 			return
 		}
-		ask := access.Ask{Size: 1 + w.IntN(4), Now: w.now()}
-		got := access.Compare(o, then, ask)
-		want := seen(o, then, w.now())
-		w.equal("people who gain and lose", [2]int{got.Gain, got.Lose}, [2]int{want.Gain, want.Lose})
-		w.equal("teams", got.Teams, want.Teams)
-		w.equal("roles", got.Roles, want.Roles)
+		opts := access.CompareOptions{Size: 1 + w.IntN(4), Now: w.now()}
+		got := access.Compare(o, changed, opts)
+		want := referenceDifference(o, changed, w.now())
+		w.wantEqual("people who gain and lose", [2]int{got.Gain, got.Lose}, [2]int{want.Gain, want.Lose})
+		w.wantEqual("teams", got.Teams, want.Teams)
+		w.wantEqual("roles", got.Roles, want.Roles)
 		paged := got.Page
 		for page := got; page.More; paged = append(paged, page.Page...) {
 			last := page.Page[len(page.Page)-1].User
-			ask.Source, ask.Number = last.Source, last.Number
-			page = access.Compare(o, then, ask)
-			w.equal("the digest of another page", page.Digest, got.Digest)
+			opts.Source, opts.Number = last.Source, last.Number
+			page = access.Compare(o, changed, opts)
+			w.wantEqual("the digest of another page", page.Digest, got.Digest)
 		}
-		w.equal("people on all pages", peopleOf(paged), peopleOf(want.Page))
-		same := access.Compare(then, then, ask)
-		w.equal("what the same settings change", []int{same.Gain, same.Lose, len(same.Teams), len(same.Roles)}, []int{0, 0, 0, 0})
+		w.wantEqual("people on all pages", userIDsInPage(paged), userIDsInPage(want.Page))
+		same := access.Compare(changed, changed, opts)
+		w.wantEqual("what the same settings change", []int{same.Gain, same.Lose, len(same.Teams), len(same.Roles)}, []int{0, 0, 0, 0})
 	})
 }
 
-func peopleOf(page []access.Person) (ids []directory.ResourceID) {
+func userIDsInPage(page []access.UserDifference) (ids []directory.ResourceID) {
 	for _, person := range page {
 		ids = append(ids, person.User.ID)
 	}
 	return ids
 }
 
-// seen is the difference between two moments of an organization with the same people.
-func seen(before, after *state.Organization, now directory.Time) (d access.Difference) {
-	was, is := everybody(before, now), everybody(after, now)
-	old, present := teamsByScan(before), teamsByScan(after)
+// referenceDifference is the difference between two moments of an organization with the same people.
+func referenceDifference(before, after *state.Organization, now directory.Time) (d access.Difference) {
+	accessBefore, accessAfter := deriveAllAccess(before, now), deriveAllAccess(after, now)
+	old, current := teamsByScan(before), teamsByScan(after)
 	teams, roles := make(map[directory.TeamID]*access.TeamDifference), make(map[directory.RoleID]*access.RoleDifference)
 	for id, name := range old {
-		_, stays := present[id]
-		teams[id] = &access.TeamDifference{ID: id, Name: name, Gone: !stays}
+		_, stays := current[id]
+		teams[id] = &access.TeamDifference{ID: id, Name: name, Removed: !stays}
 	}
-	for id, name := range present {
-		_, was := old[id]
-		teams[id] = &access.TeamDifference{ID: id, Name: name, New: !was}
+	for id, name := range current {
+		_, existed := old[id]
+		teams[id] = &access.TeamDifference{ID: id, Name: name, New: !existed}
 	}
 	role := func(id directory.RoleID) *access.RoleDifference {
 		if roles[id] == nil {
@@ -233,7 +233,7 @@ func seen(before, after *state.Organization, now directory.Time) (d access.Diffe
 		return roles[id]
 	}
 	for user := range before.AllUsers() {
-		a, b := was[user.ID], is[user.ID]
+		a, b := accessBefore[user.ID], accessAfter[user.ID]
 		gains, loses := b.role.Rank() > a.role.Rank(), b.role.Rank() < a.role.Rank()
 		if a.role != b.role && a.role != directory.RoleMember {
 			role(a.role).Lose++
@@ -271,11 +271,11 @@ func seen(before, after *state.Organization, now directory.Time) (d access.Diffe
 			d.Lose++
 		}
 		if gains || loses {
-			d.Page = append(d.Page, access.Person{User: user})
+			d.Page = append(d.Page, access.UserDifference{User: user})
 		}
 	}
 	for _, team := range teams {
-		if team.New || team.Gone || team.Gain+team.Lose > 0 {
+		if team.New || team.Removed || team.Gain+team.Lose > 0 {
 			d.Teams = append(d.Teams, *team)
 		}
 	}
@@ -288,42 +288,42 @@ func seen(before, after *state.Organization, now directory.Time) (d access.Diffe
 	return d
 }
 
-func TestPutAccess_undone(t *testing.T) {
-	inTowns(t, func(w *town) {
-		o, next := w.organization(), w.putAccess()
-		then := after(w.FSM.View(), next)
-		if then == nil {
+func TestPutAccess_canBeUndone(t *testing.T) {
+	checkProperty(t, func(w *randomOrg) {
+		o, next := w.organization(), w.randomPutAccess()
+		changed := dryRunAll(w.FSM.View(), next)
+		if changed == nil {
 			return
 		}
-		back := &command.PutAccess{ExpectVersion: then.Rules().Settings().Version, Settings: *then.AccessBefore()[len(then.AccessBefore())-1]}
-		if then = after(w.FSM.View(), next, back); then == nil {
+		undo := &command.PutAccess{ExpectVersion: changed.Rules().Settings().Version, Settings: *changed.AccessHistory()[len(changed.AccessHistory())-1]}
+		if changed = dryRunAll(w.FSM.View(), next, undo); changed == nil {
 			w.Fatal("the settings before were refused")
 		}
-		w.equal("access after other settings and back", everybody(then, w.now()), everybody(o, w.now()))
+		w.wantEqual("access after other settings and back", deriveAllAccess(changed, w.now()), deriveAllAccess(o, w.now()))
 	})
 }
 
-func TestPutAccess_keepsWhatIsByHand(t *testing.T) {
-	inTowns(t, func(w *town) {
-		next := w.putAccess()
+func TestPutAccess_preservesManualGrants(t *testing.T) {
+	checkProperty(t, func(w *randomOrg) {
+		next := w.randomPutAccess()
 		next.Settings.Mode = 1 - w.organization().Rules().Settings().Mode
-		then := after(w.FSM.View(), next)
-		if then == nil {
+		changed := dryRunAll(w.FSM.View(), next)
+		if changed == nil {
 			return
 		}
 		for grant := range w.organization().AllGrants() {
-			user, there := then.UserByNumber(grant.User)
-			if !there || !user.Active || grant.Override || grant.Expired(w.now()) {
+			user, ok := changed.UserByNumber(grant.User)
+			if !ok || !user.Active || grant.Override || grant.Expired(w.now()) {
 				continue
 			}
-			found := then.Access(user, w.now())
-			reasons := found.Why
+			found := changed.Access(user, w.now())
+			reasons := found.Reasons
 			for _, team := range found.Teams {
 				if team.ID == grant.Team {
-					reasons = team.Why
+					reasons = team.Reasons
 				}
 			}
-			if !slices.ContainsFunc(reasons, func(why directory.Reason) bool { return why.Grant == grant }) {
+			if !slices.ContainsFunc(reasons, func(reason directory.Reason) bool { return reason.Grant == grant }) {
 				w.Fatalf("%s lost %+v", user.ID, grant)
 			}
 		}
@@ -331,25 +331,25 @@ func TestPutAccess_keepsWhatIsByHand(t *testing.T) {
 }
 
 // Commands about different people give the same in either order.
-func TestFacts_commute(t *testing.T) {
-	inTowns(t, func(w *town) {
+func TestCommands_commuteForDifferentUsers(t *testing.T) {
+	checkProperty(t, func(w *randomOrg) {
 		for range 10 {
-			one, other := w.somebody(), w.somebody()
+			one, other := w.randomUser(), w.randomUser()
 			if one == other {
 				continue
 			}
-			a, b := w.factAbout(one), w.factAbout(other)
-			first, second := after(w.FSM.View(), a, b), after(w.FSM.View(), b, a)
+			a, b := w.randomUserCommand(one), w.randomUserCommand(other)
+			first, second := dryRunAll(w.FSM.View(), a, b), dryRunAll(w.FSM.View(), b, a)
 			if first == nil || second == nil {
 				continue // one of them is refused, perhaps because of the other
 			}
-			w.equal(fmt.Sprintf("%+v and %+v", a, b), everybody(first, w.now()), everybody(second, w.now()))
+			w.wantEqual(fmt.Sprintf("%+v and %+v", a, b), deriveAllAccess(first, w.now()), deriveAllAccess(second, w.now()))
 		}
 	})
 }
 
-func TestMembers_scanned(t *testing.T) {
-	inTowns(t, func(w *town) {
+func TestMembers_matchesFullScan(t *testing.T) {
+	checkProperty(t, func(w *randomOrg) {
 		o := w.organization()
 		for id := range teamsByScan(o) {
 			var want []directory.ResourceID
@@ -373,29 +373,29 @@ func TestMembers_scanned(t *testing.T) {
 				return cmp.Compare(x, y)
 			}
 			slices.SortFunc(want, byNumber)
-			w.equal("members of "+string(id), got, want)
-			var whole []directory.ResourceID
+			w.wantEqual("members of "+string(id), got, want)
+			var all []directory.ResourceID
 			for user := range access.Members(o, id, 0, w.now()) {
-				whole = append(whole, user.ID)
+				all = append(all, user.ID)
 			}
-			w.equal("members of "+string(id)+" at once", whole, want)
-			w.equal("count of "+string(id), access.Count(o, id, w.now()), len(want))
+			w.wantEqual("members of "+string(id)+" at once", all, want)
+			w.wantEqual("count of "+string(id), access.CountMembers(o, id, w.now()), len(want))
 		}
 	})
 }
 
 // A search by role finds everybody who has it, also by a place in a group that was restored.
-func TestFilter_scanned(t *testing.T) {
-	inTowns(t, func(w *town) {
+func TestFilter_matchesFullScan(t *testing.T) {
+	checkProperty(t, func(w *randomOrg) {
 		for loss := range w.organization().Losses() {
-			var people []directory.ResourceID
-			for fact := range w.organization().Lost(loss.Seq, 0) {
-				if user, there := w.organization().UserByNumber(fact.User); there && !slices.Contains(people, user.ID) {
-					people = append(people, user.ID)
+			var users []directory.ResourceID
+			for fact := range w.organization().LossFacts(loss.Seq, 0) {
+				if user, ok := w.organization().UserByNumber(fact.User); ok && !slices.Contains(users, user.ID) {
+					users = append(users, user.ID)
 				}
 			}
-			if len(people) > 0 {
-				w.Must(acme, &command.RestoreLoss{Loss: loss.Seq, Users: people})
+			if len(users) > 0 {
+				w.MustApply(acme, &command.RestoreLoss{Loss: loss.Seq, Users: users})
 			}
 		}
 		o := w.organization()
@@ -403,7 +403,7 @@ func TestFilter_scanned(t *testing.T) {
 			f := access.Filter{Role: role}
 			found, want := make(map[directory.ResourceID]bool), make(map[directory.ResourceID]bool)
 			for user := range f.Candidates(o, 0, w.now()) {
-				if f.Passes(o, user, w.now()) {
+				if f.Matches(o, user, w.now()) {
 					found[user.ID] = true
 				}
 			}
@@ -412,13 +412,13 @@ func TestFilter_scanned(t *testing.T) {
 					want[user.ID] = true
 				}
 			}
-			w.equal("people who are "+string(role), found, want)
+			w.wantEqual("people who are "+string(role), found, want)
 		}
 	})
 }
 
-func TestTeams_scanned(t *testing.T) {
-	inTowns(t, func(w *town) {
+func TestTeams_matchesFullScan(t *testing.T) {
+	checkProperty(t, func(w *randomOrg) {
 		o := w.organization()
 		names := make(map[string]int)
 		want := teamsByScan(o)
@@ -429,16 +429,16 @@ func TestTeams_scanned(t *testing.T) {
 		last := ""
 		for team := range access.Teams(o, "") {
 			got[team.ID] = team.Name
-			if place := team.Key + "\x00" + string(team.ID); place <= last {
-				w.Fatalf("team %q comes after %q", place, last)
+			if position := team.Key + "\x00" + string(team.ID); position <= last {
+				w.Fatalf("team %q comes after %q", position, last)
 			} else {
-				last = place
+				last = position
 			}
-			w.equal("a mark that "+team.Name+" is twice", team.Twin, names[team.Key] > 1)
-			found, ok := access.Find(o, team.ID)
-			w.equal("what is found of "+team.Name, found, team)
-			w.equal("that it is found", ok, true)
+			w.wantEqual("a mark that "+team.Name+" is twice", team.HasDuplicateName, names[team.Key] > 1)
+			found, ok := access.FindTeam(o, team.ID)
+			w.wantEqual("what is found of "+team.Name, found, team)
+			w.wantEqual("that it is found", ok, true)
 		}
-		w.equal("teams", got, want)
+		w.wantEqual("teams", got, want)
 	})
 }

@@ -10,9 +10,9 @@ import (
 // scenarios are the rules by which people get teams and roles, as an administrator would tell them. Ada, Bob and Cleo come from the identity
 // provider, Dan was invited, and Rita is the root user. What follows names those who have more than everybody.
 var scenarios = []struct {
-	rule    string
-	happens string // one sentence a line, see sentences
-	follows string
+	rule  string
+	steps string // one sentence a line, see sentences
+	want  string
 }{
 	{"every group makes a team of its name", `
 		the provider makes group Sales of Ada and Bob
@@ -290,33 +290,33 @@ var scenarios = []struct {
 
 func TestScenarios(t *testing.T) {
 	for _, scenario := range scenarios {
-		t.Run(scenario.rule, func(t *testing.T) { newStory(t, command.FourthLevel).play(scenario.happens, scenario.follows) })
+		t.Run(scenario.rule, func(t *testing.T) { newStory(t, command.FourthLevel).runScenario(scenario.steps, scenario.want) })
 	}
 }
 
 // Nothing changes for anybody when the fourth level comes.
-func TestScenarios_upgrade(t *testing.T) {
-	const happens = `
+func TestScenarios_upgradePreservesAccess(t *testing.T) {
+	const steps = `
 		the provider makes group Sales of Ada and Bob and Dan
 		the provider makes group Design of Ada
 		Ada is taken from the provider
 		the provider takes Ada out of group Design`
-	const follows = "Ada: member of Sales; Bob: member of Sales; Dan: member of Sales"
+	const want = "Ada: member of Sales; Bob: member of Sales; Dan: member of Sales"
 	s := newStory(t, command.ThirdLevel)
-	s.play(happens, follows)
-	s.play("the region is upgraded", follows)
-	s.play("the provider takes Ada and Bob and Dan out of group Sales", "Ada: member of Sales; Dan: member of Sales")
+	s.runScenario(steps, want)
+	s.runScenario("the region is upgraded", want)
+	s.runScenario("the provider takes Ada and Bob and Dan out of group Sales", "Ada: member of Sales; Dan: member of Sales")
 }
 
-func (s *story) play(happens, follows string) {
+func (s *story) runScenario(steps, want string) {
 	s.Helper()
-	for sentence := range strings.Lines(strings.TrimSpace(happens)) {
-		s.tell(strings.TrimSpace(sentence))
+	for sentence := range strings.Lines(strings.TrimSpace(steps)) {
+		s.runSentence(strings.TrimSpace(sentence))
 		if err := s.FSM.View().Check(); err != nil {
 			s.Fatalf("after %q: %v", strings.TrimSpace(sentence), err)
 		}
 	}
-	if got := s.access(); got != follows {
-		s.Errorf("what follows is\n\t%s\nwant\n\t%s", got, follows)
+	if got := s.describeAccess(); got != want {
+		s.Errorf("what follows is\n\t%s\nwant\n\t%s", got, want)
 	}
 }

@@ -11,14 +11,14 @@ import (
 // *directory.Error.
 type Service struct {
 	ledger.Ledger
-	newID func() string
-	clock func() time.Time
-	sizes counts // of teams
+	newID        func() string
+	clock        func() time.Time
+	memberCounts memberCountCache // of teams
 }
 
 // New returns a Service.
-func New(books ledger.Ledger, newID func() string, clock func() time.Time) *Service {
-	return &Service{Ledger: books, newID: newID, clock: clock}
+func New(client ledger.Ledger, newID func() string, clock func() time.Time) *Service {
+	return &Service{Ledger: client, newID: newID, clock: clock}
 }
 
 // now is the time by which access that has an end is judged.

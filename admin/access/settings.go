@@ -15,80 +15,80 @@ import (
 )
 
 // GetSettings returns how groups lead to teams and roles. Errors: KindNotFound.
-func (s *Service) GetSettings(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.Access, error) {
-	return showAccess(o, o.Rules().Settings()), nil
+func (s *Service) GetSettings(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.Access, error) {
+	return toAPIAccessSettings(o, o.Rules().Settings()), nil
 }
 
 // ListVersions returns the earlier rules, newest first. Errors: KindNotFound.
-func (s *Service) ListVersions(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.AccessVersions, error) {
-	before := slices.Clone(o.AccessBefore())
+func (s *Service) ListVersions(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.AccessVersions, error) {
+	before := slices.Clone(o.AccessHistory())
 	slices.Reverse(before)
-	return api.AccessVersions{Versions: collections.Map(before, func(settings *directory.AccessSettings) api.Access { return showAccess(o, settings) })}, nil
+	return api.AccessVersions{Versions: collections.Map(before, func(settings *directory.AccessSettings) api.Access { return toAPIAccessSettings(o, settings) })}, nil
 }
 
 // PutSettings puts other rules in force, as far as they change what their preview said. Errors: as for PreviewSettings, and KindConflict, an
-// *api.Outdated, where they would change something else by now; KindStale where the version that was read is not the present one.
-func (s *Service) PutSettings(ctx context.Context, at api.At, in api.AccessChange) (shown api.Access, err error) {
-	var outdated error
+// *api.StalePreviewError, where they would change something else by now; KindStale where the version that was read is not the present one.
+func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessChange) (out api.Access, err error) {
+	var staleErr error
 	err = ledger.RetryIfStale(func() error {
-		c, err := s.chosenAccess(ctx, at, &in.AccessFields, in.Convert)
+		c, err := s.parseMappingChange(ctx, call, &in.AccessFields, in.Convert)
 		if err != nil {
 			return err
 		}
-		present, next := c.o.Rules().Settings(), &c.change.Settings
-		if in.Version != 0 && in.Version != present.Version {
-			outdated = directory.Errorf(directory.KindStale, "version", "somebody has changed the mappings in the meantime: review them again")
+		current, next := c.o.Rules().Settings(), &c.change.Settings
+		if in.Version != 0 && in.Version != current.Version {
+			staleErr = directory.Errorf(directory.KindStale, "version", "somebody has changed the mappings in the meantime: review them again")
 			return nil
 		}
-		now, err := s.preview(at, c, api.Paging{})
+		preview, err := s.preview(call, c, api.Paging{})
 		if err != nil {
 			return err
 		}
-		if err := confirmed(present, next, in.Confirm); err != nil {
+		if err := checkDefaultRoleConfirmed(current, next, in.Confirm); err != nil {
 			return err
 		}
-		if now.Digest != in.Preview {
-			return &api.Outdated{Preview: now, Err: directory.Errorf(directory.KindConflict, "preview",
-				"groups or mappings have changed since the preview: now %d people would gain access and %d would lose access", now.Gain, now.Lose)}
+		if preview.Digest != in.Preview {
+			return &api.StalePreviewError{Preview: preview, Err: directory.Errorf(directory.KindConflict, "preview",
+				"groups or mappings have changed since the preview: now %d people would gain access and %d would lose access", preview.Gain, preview.Lose)}
 		}
-		if c.changesNothing() {
-			shown = showAccess(c.o, present)
+		if c.isNoop() {
+			out = toAPIAccessSettings(c.o, current)
 			return nil
 		}
-		result, err := s.Propose(ctx, at, c.change)
+		result, err := s.Propose(ctx, call, c.change)
 		if err != nil {
 			return err
 		}
-		next.Actor, next.Modified, next.Version = at.Actor, result.Modified, result.Version
-		shown = showAccess(c.o, next)
+		next.Actor, next.Modified, next.Version = call.Actor, result.Modified, result.Version
+		out = toAPIAccessSettings(c.o, next)
 		return nil
 	})
-	return shown, cmp.Or(err, outdated)
+	return out, cmp.Or(err, staleErr)
 }
 
-// confirmed wants the new default role in words where everybody would be more than before.
-func confirmed(present, next *directory.AccessSettings, said string) error {
-	role := next.InForce().DefaultRole
-	if role.Rank() <= max(present.InForce().DefaultRole.Rank(), directory.RoleMember.Rank()) || said == string(role) {
+// checkDefaultRoleConfirmed wants the new default role in words where everybody would be more than before.
+func checkDefaultRoleConfirmed(current, next *directory.AccessSettings, confirm string) error {
+	role := next.ActiveRules().DefaultRole
+	if role.Rank() <= max(current.ActiveRules().DefaultRole.Rank(), directory.RoleMember.Rank()) || confirm == string(role) {
 		return nil
 	}
 	return directory.Errorf(directory.KindInvalid, "confirm", "everybody would be an %s: if that is meant, confirm must be %q", role, role)
 }
 
-// choice is a change of rules, and what it was chosen about.
-type choice struct {
+// mappingChange is a change of rules, and what it was chosen about.
+type mappingChange struct {
 	view   *state.View
 	o      *state.Organization
 	change *command.PutAccess
 }
 
-func (c *choice) changesNothing() bool {
-	return len(c.change.Convert) == 0 && c.change.Settings.Same(c.o.Rules().Settings())
+func (c *mappingChange) isNoop() bool {
+	return len(c.change.Convert) == 0 && c.change.Settings.Equivalent(c.o.Rules().Settings())
 }
 
-// chosenAccess reads rules that a person wrote, in which groups and teams may be named.
-func (s *Service) chosenAccess(ctx context.Context, at api.At, in *api.AccessFields, convert []string) (*choice, error) {
-	view, o, err := s.Read(ctx, at)
+// parseMappingChange reads rules that a person wrote, in which groups and teams may be named.
+func (s *Service) parseMappingChange(ctx context.Context, call api.Call, in *api.AccessFields, convert []string) (*mappingChange, error) {
+	view, o, err := s.Read(ctx, call)
 	if err != nil {
 		return nil, err
 	}
@@ -98,157 +98,157 @@ func (s *Service) chosenAccess(ctx context.Context, at api.At, in *api.AccessFie
 			return nil, err
 		}
 	}
-	names := naming{view: view, o: o, present: o.Rules().Settings(), groups: &groupNames{o: o}}
+	names := nameResolver{view: view, o: o, current: o.Rules().Settings(), groups: &groupNames{o: o}}
 	settings.Auto = directory.AccessRules{
-		DefaultRole: directory.RoleID(in.Auto.DefaultRole), Filter: names.filter("auto.filter", in.Auto.Filter), TeamRole: directory.RoleID(in.Auto.TeamRole),
-		Roles: names.roles("auto.roles", in.Auto.Roles),
+		DefaultRole: directory.RoleID(in.Auto.DefaultRole), Filter: names.resolveFilter("auto.filter", in.Auto.Filter), TeamRole: directory.RoleID(in.Auto.TeamRole),
+		Roles: names.resolveRoleMappings("auto.roles", in.Auto.Roles),
 	}
 	settings.Manual = directory.AccessRules{
-		DefaultRole: directory.RoleID(in.Manual.DefaultRole), Roles: names.roles("manual.roles", in.Manual.Roles),
-		Teams: names.teams("manual.teams", in.Manual.Teams),
+		DefaultRole: directory.RoleID(in.Manual.DefaultRole), Roles: names.resolveRoleMappings("manual.roles", in.Manual.Roles),
+		Teams: names.resolveTeamMappings("manual.teams", in.Manual.Teams),
 	}
 	settings.Guard = directory.Guard{People: in.Guard.People, Percent: in.Guard.Percent, Window: directory.Time(in.Guard.Window) * 1_000_000}
 	if err := cmp.Or(names.err, settings.Validate()); err != nil {
 		return nil, err
 	}
-	return &choice{view, o, &command.PutAccess{
-		ExpectVersion: names.present.Version, Settings: settings,
+	return &mappingChange{view, o, &command.PutAccess{
+		ExpectVersion: names.current.Version, Settings: settings,
 		Convert: collections.Map(convert, func(id string) directory.ResourceID { return directory.ResourceID(id) }),
 	}}, nil
 }
 
-// naming finds what people call groups and teams. The first that it does not find is its error.
-type naming struct {
+// nameResolver finds what people call groups and teams. The first that it does not find is its error.
+type nameResolver struct {
 	view    *state.View
 	o       *state.Organization
-	present *directory.AccessSettings
+	current *directory.AccessSettings
 	groups  *groupNames
 	err     error
 }
 
-func (n *naming) fail(field, format string, args ...any) {
+func (n *nameResolver) fail(field, format string, args ...any) {
 	if n.err == nil {
 		n.err = directory.Errorf(directory.KindInvalid, field, format, args...)
 	}
 }
 
-// unclear refuses a name that nothing has, or more than one.
-func (n *naming) unclear(field, name string, found int, missing, ambiguous string) {
-	const most = 128 // bytes that are repeated
+// failLookup refuses a name that nothing has, or more than one.
+func (n *nameResolver) failLookup(field, name string, found int, missing, ambiguous string) {
+	const maxNameLength = 128 // bytes that are repeated
 	if found == 0 {
-		n.fail(field, missing, directory.Cut(name, most))
+		n.fail(field, missing, directory.Truncate(name, maxNameLength))
 	} else {
-		n.fail(field, ambiguous, directory.Cut(name, most))
+		n.fail(field, ambiguous, directory.Truncate(name, maxNameLength))
 	}
 }
 
-func (n *naming) roles(field string, list []api.GroupRole) []directory.GroupRole {
+func (n *nameResolver) resolveRoleMappings(field string, list []api.GroupRole) []directory.GroupRole {
 	mappings := make([]directory.GroupRole, len(list))
 	for i, m := range list {
-		mappings[i] = directory.GroupRole{Group: n.group(field, m.Group, m.Name), Role: directory.RoleID(m.Role)}
+		mappings[i] = directory.GroupRole{Group: n.resolveGroup(field, m.Group, m.Name), Role: directory.RoleID(m.Role)}
 		if m.Role == "" {
 			n.fail(field, "choose a role first")
 		} else if !n.view.HasRole(mappings[i].Role) {
 			n.fail(field, "there is no role %q", m.Role)
 		}
 	}
-	return once(mappings)
+	return removeDuplicates(mappings)
 }
 
-func (n *naming) teams(field string, list []api.GroupTeam) []directory.GroupTeam {
+func (n *nameResolver) resolveTeamMappings(field string, list []api.GroupTeam) []directory.GroupTeam {
 	mappings := make([]directory.GroupTeam, len(list))
 	for i, m := range list {
 		mappings[i] = directory.GroupTeam{
-			Group: n.group(field, m.Group, m.Name), Team: n.team(field, m.Team, m.TeamName), Role: directory.RoleID(cmp.Or(m.Role, string(directory.RoleMember))),
+			Group: n.resolveGroup(field, m.Group, m.Name), Team: n.resolveTeam(field, m.Team, m.TeamName), Role: directory.RoleID(cmp.Or(m.Role, string(directory.RoleMember))),
 		}
 	}
-	return once(mappings)
+	return removeDuplicates(mappings)
 }
 
-// once removes duplicates from a list.
-func once[T comparable](list []T) []T {
+// removeDuplicates removes duplicates from a list.
+func removeDuplicates[T comparable](list []T) []T {
 	seen := make(map[T]bool, len(list))
-	return slices.DeleteFunc(list, func(one T) bool {
-		again := seen[one]
-		seen[one] = true
-		return again
+	return slices.DeleteFunc(list, func(item T) bool {
+		duplicate := seen[item]
+		seen[item] = true
+		return duplicate
 	})
 }
 
-// agree refuses a name beside an id, or another name, that something does not have: people edit the name, and the id would count.
-func (n *naming) agree(field, what, id, beside, name string) {
-	if name != "" && beside != "" && directory.Fold(strings.TrimSpace(beside)) != directory.Fold(strings.TrimSpace(name)) {
-		n.fail(field, "%s %s is called %q, and %q stands beside it: correct that name, or give it in place of the id", what, directory.Cut(id, 128), name, directory.Cut(beside, 128))
+// checkNameMatches refuses a name beside an id, or another name, that something does not have: people edit the name, and the id would count.
+func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
+	if name != "" && givenName != "" && directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {
+		n.fail(field, "%s %s is called %q, and %q stands beside it: correct that name, or give it in place of the id", kind, directory.Truncate(id, 128), name, directory.Truncate(givenName, 128))
 	}
 }
 
-// group finds the group that a rule means, and wants the name beside it to be the group's.
-func (n *naming) group(field, name, beside string) directory.ResourceID {
-	origin := n.groupCalled(field, name)
+// resolveGroup finds the group that a rule means, and wants the name beside it to be the group's.
+func (n *nameResolver) resolveGroup(field, name, givenName string) directory.ResourceID {
+	origin := n.lookupGroup(field, name)
 	if origin != "" {
-		n.agree(field, "group", name, beside, n.groups.of(origin).name)
+		n.checkNameMatches(field, "group", name, givenName, n.groups.lookup(origin).name)
 	}
 	return origin
 }
 
-// groupCalled finds a group by id, by the id that mappings have, or by a name that only one has. One that mappings have stays while its group
+// lookupGroup finds a group by id, by the id that mappings have, or by a name that only one has. One that mappings have stays while its group
 // is gone.
-func (n *naming) groupCalled(field, name string) directory.ResourceID {
+func (n *nameResolver) lookupGroup(field, name string) directory.ResourceID {
 	id := directory.ResourceID(name)
 	if group, ok := n.o.Group(id); ok {
 		return group.Origin()
 	}
-	if _, ok := n.o.GroupByOrigin(id); ok || n.mapped(id) {
+	if _, ok := n.o.GroupByOrigin(id); ok || n.isMapped(id) {
 		return id
 	}
-	found := slices.Collect(groupsCalled(n.o, name))
+	found := slices.Collect(groupsNamed(n.o, name))
 	if len(found) == 1 {
 		return found[0].Origin()
 	}
-	n.unclear(field, name, len(found), "there is no group %q", "more than one group is called %q: say which by its id")
+	n.failLookup(field, name, len(found), "there is no group %q", "more than one group is called %q: say which by its id")
 	return ""
 }
 
-func (n *naming) mapped(id directory.ResourceID) bool {
-	return slices.ContainsFunc(slices.Concat(n.present.Auto.Roles, n.present.Manual.Roles), func(m directory.GroupRole) bool { return m.Group == id }) ||
-		slices.ContainsFunc(n.present.Manual.Teams, func(m directory.GroupTeam) bool { return m.Group == id })
+func (n *nameResolver) isMapped(id directory.ResourceID) bool {
+	return slices.ContainsFunc(slices.Concat(n.current.Auto.Roles, n.current.Manual.Roles), func(m directory.GroupRole) bool { return m.Group == id }) ||
+		slices.ContainsFunc(n.current.Manual.Teams, func(m directory.GroupTeam) bool { return m.Group == id })
 }
 
-func (n *naming) team(field, name, beside string) directory.TeamID {
-	id := n.teamCalled(field, name)
-	if team, ok := Find(n.o, id); ok {
-		n.agree(field, "team", name, beside, team.Name)
+func (n *nameResolver) resolveTeam(field, name, givenName string) directory.TeamID {
+	id := n.lookupTeam(field, name)
+	if team, ok := FindTeam(n.o, id); ok {
+		n.checkNameMatches(field, "team", name, givenName, team.Name)
 	}
 	return id
 }
 
-func (n *naming) teamCalled(field, name string) directory.TeamID {
-	if team, ok := n.o.KeptTeam(directory.TeamID(name)); ok {
+func (n *nameResolver) lookupTeam(field, name string) directory.TeamID {
+	if team, ok := n.o.StoredTeam(directory.TeamID(name)); ok {
 		return team.ID
 	}
-	found := slices.Collect(n.o.KeptTeamsNamed(directory.Fold(strings.TrimSpace(name))))
+	found := slices.Collect(n.o.StoredTeamsByName(directory.Fold(strings.TrimSpace(name))))
 	if len(found) == 1 {
 		return found[0].ID
 	}
-	n.unclear(field, name, len(found), "there is no team that was made by hand %q",
+	n.failLookup(field, name, len(found), "there is no team that was made by hand %q",
 		"more than one team that was made by hand is called %q: say which by its id")
 	return ""
 }
 
-func showAccess(o *state.Organization, s *directory.AccessSettings) api.Access {
-	guard, names := s.Guard.InForce(), &groupNames{o: o}
+func toAPIAccessSettings(o *state.Organization, s *directory.AccessSettings) api.Access {
+	guard, names := s.Guard.WithDefaults(), &groupNames{o: o}
 	return api.Access{
 		AccessFields: api.AccessFields{
 			Mode: s.Mode.String(), Waiting: s.Waiting, OwnerByGroup: s.OwnerByGroup,
 			Auto: api.AutoAccess{
 				DefaultRole: string(cmp.Or(s.Auto.DefaultRole, directory.RoleMember)), Filter: s.Auto.Filter,
-				TeamRole: string(cmp.Or(s.Auto.TeamRole, directory.RoleMember)), Roles: showGroupRoles(names, s.Auto.Roles),
+				TeamRole: string(cmp.Or(s.Auto.TeamRole, directory.RoleMember)), Roles: toAPIGroupRoles(names, s.Auto.Roles),
 			},
 			Manual: api.ManualAccess{
-				DefaultRole: string(cmp.Or(s.Manual.DefaultRole, directory.RoleMember)), Roles: showGroupRoles(names, s.Manual.Roles),
+				DefaultRole: string(cmp.Or(s.Manual.DefaultRole, directory.RoleMember)), Roles: toAPIGroupRoles(names, s.Manual.Roles),
 				Teams: collections.Map(s.Manual.Teams, func(m directory.GroupTeam) api.GroupTeam {
-					team, _ := Find(o, m.Team)
-					group := names.of(m.Group)
+					team, _ := FindTeam(o, m.Team)
+					group := names.lookup(m.Group)
 					return api.GroupTeam{
 						Group: string(m.Group), Name: group.name, Team: string(m.Team), TeamName: team.Name, Role: string(m.Role), GroupState: group.GroupState,
 					}
@@ -260,9 +260,9 @@ func showAccess(o *state.Organization, s *directory.AccessSettings) api.Access {
 	}
 }
 
-func showGroupRoles(names *groupNames, list []directory.GroupRole) []api.GroupRole {
+func toAPIGroupRoles(names *groupNames, list []directory.GroupRole) []api.GroupRole {
 	return collections.Map(list, func(m directory.GroupRole) api.GroupRole {
-		group := names.of(m.Group)
+		group := names.lookup(m.Group)
 		return api.GroupRole{Group: string(m.Group), Name: group.name, Role: string(m.Role), GroupState: group.GroupState}
 	})
 }

@@ -22,124 +22,124 @@ const acme directory.OrganizationID = "acme"
 type story struct {
 	*testing.T
 	*fsmtest.Ledger
-	made  int                         // ids that were given out
-	teams map[string]directory.TeamID // first team of each name
+	idCount int                         // ids that were given out
+	teams   map[string]directory.TeamID // first team of each name
 }
 
 // newStory has Ada, Bob and Cleo, whom the provider brought, Dan, who was invited, and Rita, the root user.
 func newStory(t *testing.T, level uint64) *story {
 	s := &story{T: t, Ledger: fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, level), teams: make(map[string]directory.TeamID)}
 	s.Stop(time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC))
-	s.Must(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme", Profile: directory.ProfileInterop}})
+	s.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme", Profile: directory.ProfileInterop}})
 	for name, source := range map[string]directory.Source{"Ada": directory.SourceSCIM, "Bob": directory.SourceSCIM, "Cleo": directory.SourceSCIM} {
-		s.person(name, source)
+		s.createUser(name, source)
 	}
-	s.person("Dan", directory.SourceInvited)
-	s.person("Rita", directory.SourceRoot)
+	s.createUser("Dan", directory.SourceInvited)
+	s.createUser("Rita", directory.SourceRoot)
 	if level >= command.FourthLevel {
-		s.Must("", &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
+		s.MustApply("", &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
 	}
 	return s
 }
 
-func (s *story) person(name string, source directory.Source) {
-	s.Must(acme, &command.CreateUser{ID: directory.ResourceID(name), Source: source, UserFields: active(name, true)})
+func (s *story) createUser(name string, source directory.Source) {
+	s.MustApply(acme, &command.CreateUser{ID: directory.ResourceID(name), Source: source, UserFields: newUserFields(name, true)})
 }
 
-func active(name string, yes bool) command.UserFields {
-	return command.UserFields{Active: yes, UserName: name, UserNameKey: directory.Fold(name), Attributes: "{}"}
+func newUserFields(name string, active bool) command.UserFields {
+	return command.UserFields{Active: active, UserName: name, UserNameKey: directory.Fold(name), Attributes: "{}"}
 }
 
 // sentences are what may happen in a scenario. What is in parentheses is given to the function.
 var sentences = []struct {
-	form string
-	do   func(s *story, words ...string)
+	pattern string
+	do      func(s *story, args ...string)
 }{
-	{`the provider makes group (\w+)(?: of (.+))?`, func(s *story, w ...string) { s.group(w[0], w[0], w[1]) }},
-	{`the provider makes another group (\w+) of (.+)`, func(s *story, w ...string) { s.group(w[0], "another "+w[0], w[1]) }},
+	{`the provider makes group (\w+)(?: of (.+))?`, func(s *story, w ...string) { s.createGroup(w[0], w[0], w[1]) }},
+	{`the provider makes another group (\w+) of (.+)`, func(s *story, w ...string) { s.createGroup(w[0], "another "+w[0], w[1]) }},
 	{`the provider renames group (\w+) to (\w+)`, func(s *story, w ...string) {
-		fields := command.GroupFields{DisplayName: w[1], DisplayNameKey: directory.Fold(w[1]), ExternalID: s.groupNamed(w[0]).ExternalID}
-		s.Must(acme, &command.UpdateGroup{ID: s.groupNamed(w[0]).ID, Fields: &fields})
+		fields := command.GroupFields{DisplayName: w[1], DisplayNameKey: directory.Fold(w[1]), ExternalID: s.groupByName(w[0]).ExternalID}
+		s.MustApply(acme, &command.UpdateGroup{ID: s.groupByName(w[0]).ID, Fields: &fields})
 	}},
-	{`the provider deletes group (\w+)`, func(s *story, w ...string) { s.Must(acme, &command.DeleteGroup{ID: s.groupNamed(w[0]).ID}) }},
+	{`the provider deletes group (\w+)`, func(s *story, w ...string) { s.MustApply(acme, &command.DeleteGroup{ID: s.groupByName(w[0]).ID}) }},
 	{`the provider adds (.+) to group (\w+)`, func(s *story, w ...string) {
-		s.Must(acme, &command.UpdateGroup{ID: s.groupNamed(w[1]).ID, Mode: command.MembersDelta, Add: s.ids(w[0])})
+		s.MustApply(acme, &command.UpdateGroup{ID: s.groupByName(w[1]).ID, Mode: command.MembersDelta, Add: s.parseMemberIDs(w[0])})
 	}},
 	{`the provider takes (.+) out of group (\w+)`, func(s *story, w ...string) {
-		s.Must(acme, &command.UpdateGroup{ID: s.groupNamed(w[1]).ID, Mode: command.MembersDelta, Remove: s.ids(w[0])})
+		s.MustApply(acme, &command.UpdateGroup{ID: s.groupByName(w[1]).ID, Mode: command.MembersDelta, Remove: s.parseMemberIDs(w[0])})
 	}},
 	{`the provider (deactivates|activates) (\w+)`, func(s *story, w ...string) {
-		s.Must(acme, &command.ReplaceUser{ID: directory.ResourceID(w[1]), UserFields: active(w[1], w[0] == "activates")})
+		s.MustApply(acme, &command.ReplaceUser{ID: directory.ResourceID(w[1]), UserFields: newUserFields(w[1], w[0] == "activates")})
 	}},
-	{`the provider deletes (\w+)`, func(s *story, w ...string) { s.Must(acme, &command.DeleteUser{ID: directory.ResourceID(w[0])}) }},
+	{`the provider deletes (\w+)`, func(s *story, w ...string) { s.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(w[0])}) }},
 	{`the provider brings (\w+), who was invited`, func(s *story, w ...string) {
-		s.Must(acme, &command.CreateUser{ID: directory.ResourceID(s.id(w[0])), Source: directory.SourceSCIM, UserFields: active(w[0], true)})
+		s.MustApply(acme, &command.CreateUser{ID: directory.ResourceID(s.newID(w[0])), Source: directory.SourceSCIM, UserFields: newUserFields(w[0], true)})
 	}},
 	{`an owner invites (\w+) to team (\w+)`, func(s *story, w ...string) {
-		s.Must(acme, &command.CreateUser{
-			ID: directory.ResourceID(w[0]), Source: directory.SourceInvited, UserFields: active(w[0], true),
-			Invitation: command.Invitation{Grants: []command.Grant{{Team: s.team(w[1]), Role: directory.RoleMember}}},
+		s.MustApply(acme, &command.CreateUser{
+			ID: directory.ResourceID(w[0]), Source: directory.SourceInvited, UserFields: newUserFields(w[0], true),
+			Invitation: command.Invitation{Grants: []command.Grant{{Team: s.teamID(w[1]), Role: directory.RoleMember}}},
 		})
 	}},
-	{`(\w+) is restored`, func(s *story, w ...string) { s.Must(acme, &command.RestoreUser{ID: directory.ResourceID(w[0])}) }},
+	{`(\w+) is restored`, func(s *story, w ...string) { s.MustApply(acme, &command.RestoreUser{ID: directory.ResourceID(w[0])}) }},
 	{`(\w+) is taken from the provider`, func(s *story, w ...string) {
-		s.Must(acme, &command.ConvertUsers{IDs: s.ids(w[0]), To: directory.SourceInvited})
+		s.MustApply(acme, &command.ConvertUsers{IDs: s.parseMemberIDs(w[0]), To: directory.SourceInvited})
 	}},
 	{`(\w+) is given to the provider`, func(s *story, w ...string) {
-		s.Must(acme, &command.ConvertUsers{IDs: s.ids(w[0]), To: directory.SourceSCIM})
+		s.MustApply(acme, &command.ConvertUsers{IDs: s.parseMemberIDs(w[0]), To: directory.SourceSCIM})
 	}},
 
 	{`an owner makes team (\w+)`, func(s *story, w ...string) {
-		s.Must(acme, &command.PutTeam{ID: directory.TeamID(s.id("team")), TeamFields: directory.TeamFields{Name: w[0]}, NameKey: directory.Fold(w[0])})
+		s.MustApply(acme, &command.PutTeam{ID: directory.TeamID(s.newID("team")), TeamFields: directory.TeamFields{Name: w[0]}, NameKey: directory.Fold(w[0])})
 	}},
 	{`an owner puts (\w+) into team (\w+)(?: as (\w+))?( for an hour)?`, func(s *story, w ...string) {
-		s.give(command.Grant{User: directory.ResourceID(w[0]), Team: s.team(w[1]), Role: roleNamed(w[2]), Expires: s.until(w[3])})
+		s.putGrant(command.Grant{User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Role: roleOrMember(w[2]), Expires: s.expiry(w[3])})
 	}},
 	{`an owner takes (\w+) out of team (\w+)`, func(s *story, w ...string) {
-		s.Must(acme, &command.ChangeGrants{Drop: []command.Grant{{User: directory.ResourceID(w[0]), Team: s.team(w[1])}}})
+		s.MustApply(acme, &command.ChangeGrants{Drop: []command.Grant{{User: directory.ResourceID(w[0]), Team: s.teamID(w[1])}}})
 	}},
 	{`an owner makes (\w+), who is in team (\w+), its (\w+)( for an hour)?`, func(s *story, w ...string) {
-		s.give(command.Grant{User: directory.ResourceID(w[0]), Team: s.team(w[1]), Override: true, Role: roleNamed(w[2]), Expires: s.until(w[3])})
+		s.putGrant(command.Grant{User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Override: true, Role: roleOrMember(w[2]), Expires: s.expiry(w[3])})
 	}},
 	{`an owner makes (\w+) (administrator|owner|billing)( for an hour)?`, func(s *story, w ...string) {
-		s.give(command.Grant{User: directory.ResourceID(w[0]), Role: roleNamed(w[1]), Expires: s.until(w[2])})
+		s.putGrant(command.Grant{User: directory.ResourceID(w[0]), Role: roleOrMember(w[1]), Expires: s.expiry(w[2])})
 	}},
 	{`(\w+) is (administrator|owner|billing) by hand no more`, func(s *story, w ...string) {
-		s.Must(acme, &command.ChangeGrants{Drop: []command.Grant{{User: directory.ResourceID(w[0]), Role: roleNamed(w[1])}}})
+		s.MustApply(acme, &command.ChangeGrants{Drop: []command.Grant{{User: directory.ResourceID(w[0]), Role: roleOrMember(w[1])}}})
 	}},
 
 	{`all groups make teams`, func(s *story, _ ...string) {
-		s.choose(func(a *directory.AccessSettings) { a.Mode, a.Auto.Filter, a.Waiting = directory.AccessAuto, nil, false })
+		s.updateSettings(func(a *directory.AccessSettings) { a.Mode, a.Auto.Filter, a.Waiting = directory.AccessAuto, nil, false })
 	}},
 	{`only groups called (.+) make teams`, func(s *story, w ...string) {
-		s.choose(func(a *directory.AccessSettings) {
+		s.updateSettings(func(a *directory.AccessSettings) {
 			a.Mode, a.Auto.Filter = directory.AccessAuto, strings.Split(directory.Fold(w[0]), " or ")
 		})
 	}},
 	{`groups make administrators of their team`, func(s *story, _ ...string) {
-		s.choose(func(a *directory.AccessSettings) { a.Auto.TeamRole = directory.RoleAdministrator })
+		s.updateSettings(func(a *directory.AccessSettings) { a.Auto.TeamRole = directory.RoleAdministrator })
 	}},
 	{`groups lead to teams by hand`, func(s *story, _ ...string) {
-		s.choose(func(a *directory.AccessSettings) { a.Mode = directory.AccessManual })
+		s.updateSettings(func(a *directory.AccessSettings) { a.Mode = directory.AccessManual })
 	}},
 	{`group (\w+) leads to team (\w+)(?: as (\w+))?`, func(s *story, w ...string) {
-		mapping := directory.GroupTeam{Group: s.groupNamed(w[0]).Origin(), Team: s.team(w[1]), Role: roleNamed(w[2])}
-		s.choose(func(a *directory.AccessSettings) { a.Manual.Teams = append(slices.Clip(a.Manual.Teams), mapping) })
+		mapping := directory.GroupTeam{Group: s.groupByName(w[0]).Origin(), Team: s.teamID(w[1]), Role: roleOrMember(w[2])}
+		s.updateSettings(func(a *directory.AccessSettings) { a.Manual.Teams = append(slices.Clip(a.Manual.Teams), mapping) })
 	}},
 	{`group (\w+) makes people (\w+)`, func(s *story, w ...string) {
-		mapping := directory.GroupRole{Group: s.groupNamed(w[0]).Origin(), Role: roleNamed(w[1])}
-		s.choose(func(a *directory.AccessSettings) {
-			in := a.InForce()
+		mapping := directory.GroupRole{Group: s.groupByName(w[0]).Origin(), Role: roleOrMember(w[1])}
+		s.updateSettings(func(a *directory.AccessSettings) {
+			in := a.ActiveRules()
 			in.Roles, a.OwnerByGroup = append(slices.Clip(in.Roles), mapping), true
 		})
 	}},
 	{`everybody is (\w+)`, func(s *story, w ...string) {
-		s.choose(func(a *directory.AccessSettings) { a.InForce().DefaultRole = roleNamed(w[0]) })
+		s.updateSettings(func(a *directory.AccessSettings) { a.ActiveRules().DefaultRole = roleOrMember(w[0]) })
 	}},
-	{`groups give nothing yet`, func(s *story, _ ...string) { s.choose(func(a *directory.AccessSettings) { a.Waiting = true }) }},
+	{`groups give nothing yet`, func(s *story, _ ...string) { s.updateSettings(func(a *directory.AccessSettings) { a.Waiting = true }) }},
 	{`the settings before are put back`, func(s *story, _ ...string) {
-		before := s.organization().AccessBefore()
-		s.choose(func(a *directory.AccessSettings) { *a = *before[len(before)-1] })
+		before := s.organization().AccessHistory()
+		s.updateSettings(func(a *directory.AccessSettings) { *a = *before[len(before)-1] })
 	}},
 
 	{`an hour passes`, func(s *story, _ ...string) { s.Advance(time.Hour) }},
@@ -148,38 +148,38 @@ var sentences = []struct {
 		fmt.Sscan(w[0], &days)
 		s.Advance(days * 24 * time.Hour)
 	}},
-	{`the region is upgraded`, func(s *story, _ ...string) { s.Must("", &command.RaiseLevel{Level: command.FourthLevel}) }},
+	{`the region is upgraded`, func(s *story, _ ...string) { s.MustApply("", &command.RaiseLevel{Level: command.FourthLevel}) }},
 	{`team (\w+) is the one that was (\w+)`, func(s *story, w ...string) {
-		if now := s.find(w[0]); len(now) != 1 || now[0].ID != s.teams[w[1]] {
+		if now := s.findTeams(w[0]); len(now) != 1 || now[0].ID != s.teams[w[1]] {
 			s.Errorf("team %s is %v, not %s", w[0], now, s.teams[w[1]])
 		}
 	}},
 	{`nobody may rename team (\w+): (.+)`, func(s *story, w ...string) {
-		kept, _ := s.organization().KeptTeam(s.team(w[0]))
-		s.refuse(&command.PutTeam{ID: s.team(w[0]), ExpectVersion: cmp.Or(kept, new(directory.Team)).Version, TeamFields: directory.TeamFields{Name: "Other"}, NameKey: "other"}, w[1])
+		stored, _ := s.organization().StoredTeam(s.teamID(w[0]))
+		s.wantRejected(&command.PutTeam{ID: s.teamID(w[0]), ExpectVersion: cmp.Or(stored, new(directory.Team)).Version, TeamFields: directory.TeamFields{Name: "Other"}, NameKey: "other"}, w[1])
 	}},
-	{`nobody may delete team (\w+): (.+)`, func(s *story, w ...string) { s.refuse(&command.DeleteTeam{ID: s.team(w[0])}, w[1]) }},
+	{`nobody may delete team (\w+): (.+)`, func(s *story, w ...string) { s.wantRejected(&command.DeleteTeam{ID: s.teamID(w[0])}, w[1]) }},
 	{`nobody may make another team (\w+): (.+)`, func(s *story, w ...string) {
-		s.refuse(&command.PutTeam{ID: "another", TeamFields: directory.TeamFields{Name: w[0]}, NameKey: directory.Fold(w[0])}, w[1])
+		s.wantRejected(&command.PutTeam{ID: "another", TeamFields: directory.TeamFields{Name: w[0]}, NameKey: directory.Fold(w[0])}, w[1])
 	}},
 	{`there is no team (\w+)`, func(s *story, w ...string) {
-		if now := s.find(w[0]); len(now) > 0 {
+		if now := s.findTeams(w[0]); len(now) > 0 {
 			s.Errorf("there is a team %s: %v", w[0], now)
 		}
 	}},
 	{`there are two teams (\w+), and a list marks both`, func(s *story, w ...string) {
-		if now := s.find(w[0]); len(now) != 2 || !now[0].Twin || !now[1].Twin {
+		if now := s.findTeams(w[0]); len(now) != 2 || !now[0].HasDuplicateName || !now[1].HasDuplicateName {
 			s.Errorf("teams %s: %+v", w[0], now)
 		}
 	}},
 }
 
-// tell does what a sentence says.
-func (s *story) tell(sentence string) {
+// runSentence does what a sentence says.
+func (s *story) runSentence(sentence string) {
 	s.Helper()
-	for _, known := range sentences {
-		if words := regexp.MustCompile("^" + known.form + "$").FindStringSubmatch(sentence); words != nil {
-			known.do(s, words[1:]...)
+	for _, step := range sentences {
+		if match := regexp.MustCompile("^" + step.pattern + "$").FindStringSubmatch(sentence); match != nil {
+			step.do(s, match[1:]...)
 			for team := range access.Teams(s.organization(), "") {
 				if _, seen := s.teams[team.Name]; !seen {
 					s.teams[team.Name] = team.ID
@@ -191,24 +191,24 @@ func (s *story) tell(sentence string) {
 	s.Fatalf("what does %q mean?", sentence)
 }
 
-// refuse wants a refusal that says why.
-func (s *story) refuse(p command.Payload, why string) {
+// wantRejected wants a refusal that says why.
+func (s *story) wantRejected(p command.Payload, reason string) {
 	s.Helper()
 	_, err := s.Propose(s.Context(), command.Command{Organization: acme, Payload: p})
-	if err == nil || !strings.Contains(err.Error(), why) {
-		s.Errorf("%s: %v, want %q", p.Kind(), err, why)
+	if err == nil || !strings.Contains(err.Error(), reason) {
+		s.Errorf("%s: %v, want %q", p.Kind(), err, reason)
 	}
 }
 
-func (s *story) id(prefix string) string {
-	s.made++
-	return fmt.Sprintf("%s-%d", prefix, s.made)
+func (s *story) newID(prefix string) string {
+	s.idCount++
+	return fmt.Sprintf("%s-%d", prefix, s.idCount)
 }
 
-func (s *story) ids(names string) (ids []directory.ResourceID) {
+func (s *story) parseMemberIDs(names string) (ids []directory.ResourceID) {
 	for name := range strings.SplitSeq(names, " and ") {
 		if group, ok := strings.CutPrefix(name, "group "); ok {
-			name = string(s.groupNamed(group).ID)
+			name = string(s.groupByName(group).ID)
 		}
 		if name != "" {
 			ids = append(ids, directory.ResourceID(name))
@@ -217,14 +217,14 @@ func (s *story) ids(names string) (ids []directory.ResourceID) {
 	return ids
 }
 
-func (s *story) group(name, externalID, members string) {
-	s.Must(acme, &command.CreateGroup{
-		ID: directory.ResourceID(s.id("group")), Source: directory.SourceSCIM, Members: s.ids(members),
+func (s *story) createGroup(name, externalID, members string) {
+	s.MustApply(acme, &command.CreateGroup{
+		ID: directory.ResourceID(s.newID("group")), Source: directory.SourceSCIM, Members: s.parseMemberIDs(members),
 		GroupFields: command.GroupFields{DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: externalID},
 	})
 }
 
-func (s *story) groupNamed(name string) *directory.Group {
+func (s *story) groupByName(name string) *directory.Group {
 	for group := range s.organization().GroupsByName(directory.Fold(name)) {
 		return group
 	}
@@ -232,7 +232,7 @@ func (s *story) groupNamed(name string) *directory.Group {
 	return nil
 }
 
-func (s *story) find(name string) (teams []access.Team) {
+func (s *story) findTeams(name string) (teams []access.Team) {
 	for team := range access.Teams(s.organization(), directory.Fold(name)) {
 		if team.Name == name {
 			teams = append(teams, team)
@@ -241,35 +241,35 @@ func (s *story) find(name string) (teams []access.Team) {
 	return teams
 }
 
-func (s *story) team(name string) directory.TeamID {
-	found := s.find(name)
+func (s *story) teamID(name string) directory.TeamID {
+	found := s.findTeams(name)
 	if len(found) == 0 {
 		s.Fatalf("there is no team %s", name)
 	}
 	return found[0].ID
 }
 
-func (s *story) until(hour string) directory.Time {
+func (s *story) expiry(hour string) directory.Time {
 	if hour == "" {
 		return 0
 	}
 	return directory.Time(s.Now().Add(time.Hour).UnixMicro())
 }
 
-func roleNamed(name string) directory.RoleID {
+func roleOrMember(name string) directory.RoleID {
 	return cmp.Or(directory.RoleID(name), directory.RoleMember)
 }
 
-func (s *story) give(grant command.Grant) {
-	s.Must(acme, &command.ChangeGrants{Put: []command.Grant{grant}})
+func (s *story) putGrant(grant command.Grant) {
+	s.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
-// choose changes the present settings.
-func (s *story) choose(change func(*directory.AccessSettings)) {
+// updateSettings changes the present settings.
+func (s *story) updateSettings(change func(*directory.AccessSettings)) {
 	next := *s.organization().Rules().Settings()
 	version := next.Version
 	change(&next)
-	s.Must(acme, &command.PutAccess{ExpectVersion: version, Settings: next})
+	s.MustApply(acme, &command.PutAccess{ExpectVersion: version, Settings: next})
 }
 
 func (s *story) organization() *state.Organization {
@@ -277,27 +277,27 @@ func (s *story) organization() *state.Organization {
 	return o
 }
 
-// access tells in words what everybody may do beyond being a member of the organization.
-func (s *story) access() string {
+// describeAccess tells in words what everybody may do beyond being a member of the organization.
+func (s *story) describeAccess() string {
 	var all []string
 	for user := range s.organization().AllUsers() {
 		found := s.organization().Access(user, directory.Time(s.Now().UnixMicro()))
-		var has []string
+		var parts []string
 		switch {
 		case found.Role == "":
-			has = append(has, "nothing")
+			parts = append(parts, "nothing")
 		case found.Role != directory.RoleMember && user.Source != directory.SourceRoot:
-			has = append(has, string(found.Role))
+			parts = append(parts, string(found.Role))
 		}
 		for _, role := range found.Roles {
-			has = append(has, string(role))
+			parts = append(parts, string(role))
 		}
 		slices.SortFunc(found.Teams, func(a, b directory.TeamAccess) int { return cmp.Compare(a.Name, b.Name) })
 		for _, team := range found.Teams {
-			has = append(has, string(team.Role)+" of "+team.Name)
+			parts = append(parts, string(team.Role)+" of "+team.Name)
 		}
-		if len(has) > 0 {
-			all = append(all, user.UserName+": "+strings.Join(has, ", "))
+		if len(parts) > 0 {
+			all = append(all, user.UserName+": "+strings.Join(parts, ", "))
 		}
 	}
 	slices.Sort(all)

@@ -14,54 +14,54 @@ import (
 type Team struct {
 	ID directory.TeamID
 	directory.TeamFields
-	Key   string           // folded name, by which teams are ordered, and then by id
-	Group *directory.Group // that makes it; nil: none does
-	Kept  *directory.Team  // nil: it has nothing that was made by hand
-	Twin  bool             // another team has the same name
+	Key              string           // folded name, by which teams are ordered, and then by id
+	Group            *directory.Group // that makes it; nil: none does
+	Stored           *directory.Team  // nil: it has nothing that was made by hand
+	HasDuplicateName bool             // another team has the same name
 }
 
-// compare orders teams as lists have them.
-func compare(a, b *Team) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.ID, b.ID)) }
+// compareTeams orders teams as lists have them.
+func compareTeams(a, b *Team) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.ID, b.ID)) }
 
-// Find finds a team.
-func Find(o *state.Organization, id directory.TeamID) (Team, bool) {
-	if group, made := makerOf(o, id); made {
-		return withTwin(o, ofGroup(o, group, id)), true
+// FindTeam finds a team.
+func FindTeam(o *state.Organization, id directory.TeamID) (Team, bool) {
+	if group, ok := findSourceGroup(o, id); ok {
+		return markDuplicateName(o, teamFromGroup(o, group, id)), true
 	}
-	kept, ok := o.KeptTeam(id)
+	stored, ok := o.StoredTeam(id)
 	if !ok {
 		return Team{}, false
 	}
-	return withTwin(o, ofKept(kept)), true
+	return markDuplicateName(o, teamFromStored(stored)), true
 }
 
-func withTwin(o *state.Organization, team Team) Team {
-	for other := range from(o, team.Key) {
+func markDuplicateName(o *state.Organization, team Team) Team {
+	for other := range mergeTeams(o, team.Key) {
 		if other.Key != team.Key {
 			break
 		}
-		team.Twin = team.Twin || other.ID != team.ID
+		team.HasDuplicateName = team.HasDuplicateName || other.ID != team.ID
 	}
 	return team
 }
 
-func ofGroup(o *state.Organization, group *directory.Group, id directory.TeamID) Team {
-	kept, _ := o.KeptTeam(id)
-	return Team{ID: id, TeamFields: directory.TeamFields{Name: group.DisplayName}, Key: group.DisplayNameKey, Group: group, Kept: kept}
+func teamFromGroup(o *state.Organization, group *directory.Group, id directory.TeamID) Team {
+	stored, _ := o.StoredTeam(id)
+	return Team{ID: id, TeamFields: directory.TeamFields{Name: group.DisplayName}, Key: group.DisplayNameKey, Group: group, Stored: stored}
 }
 
-func ofKept(kept *directory.Team) Team {
-	return Team{ID: kept.ID, TeamFields: kept.TeamFields, Key: kept.NameKey, Kept: kept}
+func teamFromStored(stored *directory.Team) Team {
+	return Team{ID: stored.ID, TeamFields: stored.TeamFields, Key: stored.NameKey, Stored: stored}
 }
 
 // Teams iterates over the teams by name and id, from the first whose folded name is not before key.
 func Teams(o *state.Organization, key string) iter.Seq[Team] {
 	return func(yield func(Team) bool) {
 		var same []Team // of one name
-		give := func() bool {
-			slices.SortFunc(same, func(a, b Team) int { return compare(&a, &b) })
+		flush := func() bool {
+			slices.SortFunc(same, func(a, b Team) int { return compareTeams(&a, &b) })
 			for _, team := range same {
-				team.Twin = len(same) > 1
+				team.HasDuplicateName = len(same) > 1
 				if !yield(team) {
 					return false
 				}
@@ -69,56 +69,56 @@ func Teams(o *state.Organization, key string) iter.Seq[Team] {
 			same = same[:0]
 			return true
 		}
-		for team := range from(o, key) {
-			if len(same) > 0 && same[0].Key != team.Key && !give() {
+		for team := range mergeTeams(o, key) {
+			if len(same) > 0 && same[0].Key != team.Key && !flush() {
 				return
 			}
 			same = append(same, team)
 		}
-		give()
+		flush()
 	}
 }
 
-// from merges the teams that groups make with those that are kept, by folded name.
-func from(o *state.Organization, key string) iter.Seq[Team] {
+// mergeTeams merges the teams that groups make with those that are kept, by folded name.
+func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 	return func(yield func(Team) bool) {
-		next, stop := iter.Pull(keptOnly(o, key))
+		next, stop := iter.Pull(storedOnlyTeams(o, key))
 		defer stop()
-		kept, more := next()
-		for group := range o.LeadingGroupsFromName(key) {
-			id, made := o.Rules().TeamOf(group)
-			if !made {
+		stored, more := next()
+		for group := range o.EffectiveGroupsFromName(key) {
+			id, ok := o.Rules().TeamOf(group)
+			if !ok {
 				continue
 			}
-			for ; more && kept.Key <= group.DisplayNameKey; kept, more = next() {
-				if !yield(kept) {
+			for ; more && stored.Key <= group.DisplayNameKey; stored, more = next() {
+				if !yield(stored) {
 					return
 				}
 			}
-			if !yield(ofGroup(o, group, id)) {
+			if !yield(teamFromGroup(o, group, id)) {
 				return
 			}
 		}
-		for ; more; kept, more = next() {
-			if !yield(kept) {
+		for ; more; stored, more = next() {
+			if !yield(stored) {
 				return
 			}
 		}
 	}
 }
 
-// keptOnly iterates over the kept teams that no group makes.
-func keptOnly(o *state.Organization, key string) iter.Seq[Team] {
-	return collections.MapSeq(collections.Filter(o.KeptTeamsFromName(key), func(kept *directory.Team) bool {
-		_, made := makerOf(o, kept.ID)
-		return !made
-	}), ofKept)
+// storedOnlyTeams iterates over the kept teams that no group makes.
+func storedOnlyTeams(o *state.Organization, key string) iter.Seq[Team] {
+	return collections.MapSeq(collections.Filter(o.StoredTeamsFromName(key), func(stored *directory.Team) bool {
+		_, derived := findSourceGroup(o, stored.ID)
+		return !derived
+	}), teamFromStored)
 }
 
-// makerOf finds the group that makes a team now.
-func makerOf(o *state.Organization, id directory.TeamID) (group *directory.Group, made bool) {
-	if group, made = o.GroupOfTeam(id); made {
-		_, made = o.Rules().TeamOf(group)
+// findSourceGroup finds the group that makes a team now.
+func findSourceGroup(o *state.Organization, id directory.TeamID) (group *directory.Group, ok bool) {
+	if group, ok = o.GroupOfTeam(id); ok {
+		_, ok = o.Rules().TeamOf(group)
 	}
-	return group, made
+	return group, ok
 }

@@ -16,40 +16,40 @@ import (
 	"domicile/internal/collections"
 )
 
-func (s *Service) showTeam(o *state.Organization, team *Team) api.Team {
-	shown := nameTeam(o, team)
-	shown.Members = s.sizes.in(o, team.ID, s.now())
-	return shown
+func (s *Service) toAPITeam(o *state.Organization, team *Team) api.Team {
+	out := toAPITeamSummary(o, team)
+	out.Members = s.memberCounts.get(o, team.ID, s.now())
+	return out
 }
 
-// nameTeam is showTeam without a look at the members.
-func nameTeam(o *state.Organization, team *Team) api.Team {
-	shown := api.Team{ID: string(team.ID), TeamFields: api.TeamFields(team.TeamFields), Source: "hand", Twin: team.Twin}
-	shown.ReferenceID = o.ReferenceID(directory.OfTeam, string(team.ID))
+// toAPITeamSummary is showTeam without a look at the members.
+func toAPITeamSummary(o *state.Organization, team *Team) api.Team {
+	out := api.Team{ID: string(team.ID), TeamFields: api.TeamFields(team.TeamFields), Source: "hand", Twin: team.HasDuplicateName}
+	out.ReferenceID = o.ReferenceID(directory.ReferenceTeam, string(team.ID))
 	if team.Group != nil {
-		shown.Source, shown.Group = "group", &api.UserGroup{ID: string(team.Group.ID), DisplayName: team.Group.DisplayName}
+		out.Source, out.Group = "group", &api.UserGroup{ID: string(team.Group.ID), DisplayName: team.Group.DisplayName}
 	}
-	return shown
+	return out
 }
 
 // ListTeams returns a page of teams, by name. Errors: KindInvalid, KindNotFound.
-func (s *Service) ListTeams(ctx context.Context, at api.At, in api.TeamQuery) (api.Teams, error) {
+func (s *Service) ListTeams(ctx context.Context, call api.Call, in api.TeamQuery) (api.Teams, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.Teams{}, err
 	}
-	o, err := s.Organization(ctx, at)
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.Teams{}, err
 	}
 	prefix, search := directory.Fold(in.Prefix), directory.Fold(strings.TrimSpace(in.Search))
 	key, id, _ := strings.Cut(after, "\x00")
 	all := func(yield func(Team) bool) {
-		for team := range candidates(o, prefix, in.ReferenceID) {
+		for team := range candidateTeams(o, prefix, in.ReferenceID) {
 			if !strings.HasPrefix(team.Key, prefix) {
 				return
 			}
-			if directory.Like(team.Key, search) && !yield(team) {
+			if directory.ContainsSpelling(team.Key, search) && !yield(team) {
 				return
 			}
 		}
@@ -58,124 +58,124 @@ func (s *Service) ListTeams(ctx context.Context, at api.At, in api.TeamQuery) (a
 	teams, next := paging.Take(rows, size, func(t Team) string { return t.Key + "\x00" + string(t.ID) })
 	return api.Teams{NextPage: next, Total: collections.Count(all), Teams: collections.Map(teams, func(t Team) api.Team {
 		if in.Names {
-			return nameTeam(o, &t)
+			return toAPITeamSummary(o, &t)
 		}
-		return s.showTeam(o, &t)
+		return s.toAPITeam(o, &t)
 	})}, nil
 }
 
-// candidates are the teams from a folded name on, or the one with a reference id.
-func candidates(o *state.Organization, from string, reference *string) iter.Seq[Team] {
+// candidateTeams are the teams from a folded name on, or the one with a reference id.
+func candidateTeams(o *state.Organization, from string, reference *string) iter.Seq[Team] {
 	if reference == nil {
 		return Teams(o, from)
 	}
 	return func(yield func(Team) bool) {
-		id, _ := o.ByReferenceID(directory.OfTeam, *reference)
-		if team, ok := Find(o, directory.TeamID(id)); ok {
+		id, _ := o.ByReferenceID(directory.ReferenceTeam, *reference)
+		if team, ok := FindTeam(o, directory.TeamID(id)); ok {
 			yield(team)
 		}
 	}
 }
 
-// team finds the team that an operation is about, for those who may manage it: administrators of the organization, and its own.
-func (s *Service) team(ctx context.Context, at api.At) (*state.Organization, Team, error) {
-	o, err := s.Organization(ctx, at)
+// findManagedTeam finds the team that an operation is about, for those who may manage it: administrators of the organization, and its own.
+func (s *Service) findManagedTeam(ctx context.Context, call api.Call) (*state.Organization, Team, error) {
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return nil, Team{}, err
 	}
-	id := directory.TeamID(at.ID)
-	if !at.Authority.May(api.Administrator) && !s.manages(o, at.User, id) {
+	id := directory.TeamID(call.ID)
+	if !call.Authority.AtLeast(api.Administrator) && !s.isTeamAdministrator(o, call.User, id) {
 		return nil, Team{}, directory.Errorf(directory.KindForbidden, "", "only administrators of the organization or the team may do this")
 	}
-	team, ok := Find(o, id)
+	team, ok := FindTeam(o, id)
 	if !ok {
-		return nil, Team{}, ledger.NotFound("team", at.ID)
+		return nil, Team{}, ledger.NotFound("team", call.ID)
 	}
 	return o, team, nil
 }
 
-// manages reports whether somebody is an administrator of a team.
-func (s *Service) manages(o *state.Organization, person string, id directory.TeamID) bool {
-	user, ok := o.User(directory.ResourceID(person))
+// isTeamAdministrator reports whether somebody is an administrator of a team.
+func (s *Service) isTeamAdministrator(o *state.Organization, userID string, id directory.TeamID) bool {
+	user, ok := o.User(directory.ResourceID(userID))
 	return ok && slices.ContainsFunc(o.Access(user, s.now()).Teams, func(t directory.TeamAccess) bool {
 		return t.ID == id && t.Role == directory.RoleAdministrator
 	})
 }
 
 // GetTeam finds a team. Errors: KindNotFound, KindForbidden.
-func (s *Service) GetTeam(ctx context.Context, at api.At, _ api.None) (api.Team, error) {
-	o, team, err := s.team(ctx, at)
+func (s *Service) GetTeam(ctx context.Context, call api.Call, _ api.None) (api.Team, error) {
+	o, team, err := s.findManagedTeam(ctx, call)
 	if err != nil {
 		return api.Team{}, err
 	}
-	return s.showTeam(o, &team), nil
+	return s.toAPITeam(o, &team), nil
 }
 
 // CreateTeam makes a team by hand. Errors: KindInvalid with the field, KindConflict where another one has the name, KindTooLarge.
-func (s *Service) CreateTeam(ctx context.Context, at api.At, in api.TeamFields) (api.Team, error) {
+func (s *Service) CreateTeam(ctx context.Context, call api.Call, in api.TeamFields) (api.Team, error) {
 	id := directory.TeamID(strings.ReplaceAll(s.newID(), "-", ""))
-	return s.putTeam(ctx, at, id, 0, &in)
+	return s.putTeam(ctx, call, id, 0, &in)
 }
 
 // UpdateTeam renames a team. Errors: as for CreateTeam; KindForbidden where a group names it.
-func (s *Service) UpdateTeam(ctx context.Context, at api.At, in api.Patch[api.TeamFields]) (shown api.Team, err error) {
+func (s *Service) UpdateTeam(ctx context.Context, call api.Call, in api.Patch[api.TeamFields]) (out api.Team, err error) {
 	err = ledger.RetryIfStale(func() error {
-		_, team, err := s.team(ctx, at)
+		_, team, err := s.findManagedTeam(ctx, call)
 		if err != nil {
 			return err
 		}
-		if team.Kept == nil {
-			team.Kept = new(directory.Team)
+		if team.Stored == nil {
+			team.Stored = new(directory.Team)
 		}
-		chosen, err := ledger.ApplyPatch(in, api.TeamFields(team.TeamFields))
+		fields, err := ledger.ApplyPatch(in, api.TeamFields(team.TeamFields))
 		if err != nil {
 			return err
 		}
-		shown, err = s.putTeam(ctx, at, team.ID, team.Kept.Version, &chosen)
+		out, err = s.putTeam(ctx, call, team.ID, team.Stored.Version, &fields)
 		return err
 	})
-	return shown, err
+	return out, err
 }
 
-func (s *Service) putTeam(ctx context.Context, at api.At, id directory.TeamID, version uint64, in *api.TeamFields) (api.Team, error) {
+func (s *Service) putTeam(ctx context.Context, call api.Call, id directory.TeamID, version uint64, in *api.TeamFields) (api.Team, error) {
 	next := directory.Team{ID: id, TeamFields: directory.TeamFields(*in)}
 	next.Name = strings.TrimSpace(next.Name)
 	next.NameKey = directory.Fold(next.Name)
 	if err := cmp.Or(directory.ValidateText("name", next.Name), next.Validate()); err != nil {
 		return api.Team{}, err
 	}
-	if _, err := s.Propose(ctx, at, &command.PutTeam{ID: id, ExpectVersion: version, TeamFields: next.TeamFields, NameKey: next.NameKey}); err != nil {
+	if _, err := s.Propose(ctx, call, &command.PutTeam{ID: id, ExpectVersion: version, TeamFields: next.TeamFields, NameKey: next.NameKey}); err != nil {
 		return api.Team{}, err
 	}
-	at.ID, at.Authority = string(id), api.Operator // a caller who may create it may read it
-	return s.GetTeam(ctx, at, api.None{})
+	call.ID, call.Authority = string(id), api.Operator // a caller who may create it may read it
+	return s.GetTeam(ctx, call, api.None{})
 }
 
 // DeleteTeam removes a team that was made by hand. Errors: KindNotFound, KindForbidden where a group makes it, KindConflict while groups
 // lead to it.
-func (s *Service) DeleteTeam(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	_, err := s.Propose(ctx, at, &command.DeleteTeam{ID: directory.TeamID(at.ID)})
+func (s *Service) DeleteTeam(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, call, &command.DeleteTeam{ID: directory.TeamID(call.ID)})
 	return api.None{}, err
 }
 
 // ListMembers returns a page of the people in a team, and why each is there. Errors: KindInvalid, KindNotFound, KindForbidden.
-func (s *Service) ListMembers(ctx context.Context, at api.At, in api.Paging) (api.TeamMembers, error) {
+func (s *Service) ListMembers(ctx context.Context, call api.Call, in api.Paging) (api.TeamMembers, error) {
 	size, number, err := paging.ParseNumber(in)
 	if err != nil {
 		return api.TeamMembers{}, err
 	}
-	o, team, err := s.team(ctx, at)
+	o, team, err := s.findManagedTeam(ctx, call)
 	if err != nil {
 		return api.TeamMembers{}, err
 	}
-	telling := tell(o)
+	renderer := newAccessRenderer(o)
 	users, next := paging.Take(Members(o, team.ID, directory.Number(number), s.now()), size,
 		func(u *directory.User) string { return paging.FormatNumber(uint32(u.Number)) })
 	return api.TeamMembers{NextPage: next, Members: collections.Map(users, func(u *directory.User) api.TeamMember {
 		member := api.TeamMember{ID: string(u.ID), UserName: u.UserName, DisplayName: u.DisplayName}
 		for _, t := range o.Access(u, s.now()).Teams {
 			if t.ID == team.ID {
-				member.Role, member.Why = string(t.Role), telling.reasons(t.Why)
+				member.Role, member.Why = string(t.Role), renderer.toAPIReasons(t.Reasons)
 			}
 		}
 		return member
@@ -185,21 +185,21 @@ func (s *Service) ListMembers(ctx context.Context, at api.At, in api.Paging) (ap
 // PutMember makes a person a member of a team, or changes the member's role. The request names the person by id or by address: an
 // administrator of one team cannot list people to find an id. Errors: KindInvalid with the field, KindNotFound, KindForbidden, KindConflict for an override
 // of a role that does not exist.
-func (s *Service) PutMember(ctx context.Context, at api.At, in api.Given) (api.UserAccess, error) {
-	o, _, err := s.team(ctx, at)
+func (s *Service) PutMember(ctx context.Context, call api.Call, in api.Given) (api.UserAccess, error) {
+	o, _, err := s.findManagedTeam(ctx, call)
 	if err != nil {
 		return api.UserAccess{}, err
 	}
-	at.Below = idOf(o, at.Below)
+	call.ChildID = resolveUserID(o, call.ChildID)
 	grant := command.Grant{
-		User: directory.ResourceID(at.Below), Team: directory.TeamID(at.ID), Override: in.Override,
-		Role: directory.RoleID(cmp.Or(in.Role, string(directory.RoleMember))), Expires: timeOf(in.Expires),
+		User: directory.ResourceID(call.ChildID), Team: directory.TeamID(call.ID), Override: in.Override,
+		Role: directory.RoleID(cmp.Or(in.Role, string(directory.RoleMember))), Expires: toLedgerTime(in.Expires),
 	}
-	return s.changeGrants(ctx, at, at.Below, &command.ChangeGrants{Put: []command.Grant{grant}})
+	return s.changeGrants(ctx, call, call.ChildID, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
-// idOf finds the id of somebody who is called by user name, or by an address that nobody else has.
-func idOf(o *state.Organization, name string) string {
+// resolveUserID finds the id of somebody who is called by user name, or by an address that nobody else has.
+func resolveUserID(o *state.Organization, name string) string {
 	if _, ok := o.User(directory.ResourceID(name)); ok {
 		return name
 	}
@@ -215,15 +215,15 @@ func idOf(o *state.Organization, name string) string {
 
 // RemoveMember takes away what somebody was given in a team by hand. Errors: KindNotFound, KindForbidden; KindConflict where groups keep
 // the person in the team.
-func (s *Service) RemoveMember(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	o, team, err := s.team(ctx, at)
+func (s *Service) RemoveMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	o, team, err := s.findManagedTeam(ctx, call)
 	if err != nil {
 		return api.None{}, err
 	}
-	given := command.Grant{User: directory.ResourceID(at.Below), Team: team.ID}
-	override := given
+	membership := command.Grant{User: directory.ResourceID(call.ChildID), Team: team.ID}
+	override := membership
 	override.Override = true
-	after, err := s.changeGrants(ctx, at, at.Below, &command.ChangeGrants{Drop: []command.Grant{given, override}})
+	after, err := s.changeGrants(ctx, call, call.ChildID, &command.ChangeGrants{Drop: []command.Grant{membership, override}})
 	if err != nil {
 		return api.None{}, err
 	}
@@ -231,21 +231,21 @@ func (s *Service) RemoveMember(ctx context.Context, at api.At, _ api.None) (api.
 		if t.ID != string(team.ID) {
 			continue
 		}
-		for _, why := range t.Why {
-			if why.Group != nil {
+		for _, reason := range t.Why {
+			if reason.Group != nil {
 				return api.None{}, directory.Errorf(directory.KindConflict, "",
 					"the manual assignment was removed; the person is still in the team because of group %q of %s: remove them there",
-					why.Group.DisplayName, o.Record().PrincipalName())
+					reason.Group.DisplayName, o.Record().PrincipalName())
 			}
 		}
 	}
 	return api.None{}, nil
 }
 
-func (s *Service) changeGrants(ctx context.Context, at api.At, user string, change *command.ChangeGrants) (api.UserAccess, error) {
-	if _, err := s.Propose(ctx, at, change); err != nil {
+func (s *Service) changeGrants(ctx context.Context, call api.Call, user string, change *command.ChangeGrants) (api.UserAccess, error) {
+	if _, err := s.Propose(ctx, call, change); err != nil {
 		return api.UserAccess{}, err
 	}
-	at.ID = user
-	return s.OfUser(ctx, at, api.None{})
+	call.ID = user
+	return s.GetUserAccess(ctx, call, api.None{})
 }

@@ -10,16 +10,16 @@ import (
 	"domicile/fsm/state"
 )
 
-// Crew is a console.Operator without a cluster: its nodes are names in a list. Its backups are not encrypted.
-type Crew struct {
+// FakeCluster is a console.Operator without a cluster: its nodes are names in a list. Its backups are not encrypted.
+type FakeCluster struct {
 	mu      sync.Mutex
 	members []directory.Member // guarded by mu
-	fault   error              // guarded by mu
+	err     error              // guarded by mu
 }
 
-// NewCrew makes a crew of voters; the first leads and is the node that is asked.
-func NewCrew(names ...string) *Crew {
-	c := new(Crew)
+// NewFakeCluster makes a crew of voters; the first leads and is the node that is asked.
+func NewFakeCluster(names ...string) *FakeCluster {
+	c := new(FakeCluster)
 	for i, name := range names {
 		c.members = append(c.members, directory.Member{
 			ID: name + "-1", Node: name, Address: name + ".internal:7946", Voter: true, Leader: i == 0, Self: i == 0,
@@ -29,14 +29,14 @@ func NewCrew(names ...string) *Crew {
 }
 
 // Fail makes everything but Members answer with an error; nil ends it.
-func (c *Crew) Fail(err error) {
+func (c *FakeCluster) Fail(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.fault = err
+	c.err = err
 }
 
 // Survey implements console.Operator: everybody is up.
-func (c *Crew) Survey(context.Context) []directory.Member {
+func (c *FakeCluster) Survey(context.Context) []directory.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	members := slices.Clone(c.members)
@@ -46,15 +46,15 @@ func (c *Crew) Survey(context.Context) []directory.Member {
 	return members
 }
 
-// Diverge sets what a member reports about its data.
-func (c *Crew) Diverge(name string, divergence directory.Divergence) {
+// SetDivergence sets what a member reports about its data.
+func (c *FakeCluster) SetDivergence(name string, divergence directory.Divergence) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.members[slices.IndexFunc(c.members, func(m directory.Member) bool { return m.Node == name })].Divergence = divergence
 }
 
 // Keep implements console.Operator: the other members that differ are excluded.
-func (c *Crew) Keep(_ context.Context, id, _ string) error {
+func (c *FakeCluster) Keep(_ context.Context, id, _ string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	kept := slices.IndexFunc(c.members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
@@ -74,11 +74,11 @@ func (c *Crew) Keep(_ context.Context, id, _ string) error {
 }
 
 // HandOver implements console.Operator: unless one is named, the next in the list leads.
-func (c *Crew) HandOver(_ context.Context, to string) error {
+func (c *FakeCluster) HandOver(_ context.Context, to string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.fault != nil {
-		return c.fault
+	if c.err != nil {
+		return c.err
 	}
 	if len(c.members) < 2 {
 		return directory.Errorf(directory.KindConflict, "", "no other member has a vote")
@@ -97,11 +97,11 @@ func (c *Crew) HandOver(_ context.Context, to string) error {
 }
 
 // Remove implements console.Operator.
-func (c *Crew) Remove(_ context.Context, id, _ string) error {
+func (c *FakeCluster) Remove(_ context.Context, id, _ string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.fault != nil {
-		return c.fault
+	if c.err != nil {
+		return c.err
 	}
 	i := slices.IndexFunc(c.members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
 	if i < 0 {
@@ -115,19 +115,19 @@ func (c *Crew) Remove(_ context.Context, id, _ string) error {
 }
 
 // Backup implements console.Operator. An injected error occurs halfway through.
-func (c *Crew) Backup(w io.Writer, view *state.View) error {
+func (c *FakeCluster) Backup(w io.Writer, view *state.View) error {
 	if err := view.Snapshot(w); err != nil {
 		return err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.fault
+	return c.err
 }
 
 // Describe implements console.Operator: a crew has nothing to report.
-func (c *Crew) Describe(context.Context, directory.Member, int) ([]byte, error) {
+func (c *FakeCluster) Describe(context.Context, directory.Member, int) ([]byte, error) {
 	return []byte("{}"), nil
 }
 
 // Sign implements console.Operator: a crew has no certificate, so its texts stay as they are.
-func (c *Crew) Sign(text []byte) ([]byte, error) { return text, nil }
+func (c *FakeCluster) Sign(text []byte) ([]byte, error) { return text, nil }

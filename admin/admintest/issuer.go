@@ -15,7 +15,7 @@ type Issuer struct {
 	mu       sync.Mutex
 	document map[string]any // guarded by mu
 	redirect string         // guarded by mu
-	asked    int            // guarded by mu
+	requests int            // guarded by mu
 }
 
 // NewIssuer starts an issuer on loopback; it ends with the test.
@@ -32,14 +32,14 @@ func NewIssuer(t testing.TB) *Issuer {
 }
 
 // Set changes one member of the document; nil removes it.
-func (i *Issuer) Set(member string, value any) {
+func (i *Issuer) Set(field string, value any) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if value == nil {
-		delete(i.document, member)
+		delete(i.document, field)
 		return
 	}
-	i.document[member] = value
+	i.document[field] = value
 }
 
 // Redirect makes the issuer redirect all requests.
@@ -49,17 +49,17 @@ func (i *Issuer) Redirect(target string) {
 	i.redirect = target
 }
 
-// Asked counts the requests.
-func (i *Issuer) Asked() int {
+// RequestCount counts the requests.
+func (i *Issuer) RequestCount() int {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.asked
+	return i.requests
 }
 
 func (i *Issuer) serve(w http.ResponseWriter, r *http.Request) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.asked++
+	i.requests++
 	if i.redirect != "" {
 		http.Redirect(w, r, i.redirect, http.StatusTemporaryRedirect)
 		return

@@ -33,19 +33,19 @@ const (
 // Harness is a console over a real ledger.
 type Harness struct {
 	*admin.Service
-	Ledger  *fsmtest.Ledger
-	Crew    *admintest.Crew
-	Keyring *seal.Keyring
-	DNS     *dnstest.Server
-	Refuses func(*directory.Connection) (newest, all bool) // what providers say of our client secrets
+	Ledger         *fsmtest.Ledger
+	Cluster        *admintest.FakeCluster
+	Keyring        *seal.Keyring
+	DNS            *dnstest.Server
+	RejectsSecrets func(*directory.Connection) (newest, all bool) // what providers say of our client secrets
 }
 
 // New returns a Harness with an empty ledger.
 func New(t *testing.T) *Harness {
 	t.Helper()
 	h := &Harness{
-		Ledger: admintest.NewLedger(t), Crew: admintest.NewCrew("us-1", "us-2"), Keyring: seal.GenerateKeyring(), DNS: dnstest.New(t),
-		Refuses: func(*directory.Connection) (newest, all bool) { return false, false },
+		Ledger: admintest.NewLedger(t), Cluster: admintest.NewFakeCluster("us-1", "us-2"), Keyring: seal.GenerateKeyring(), DNS: dnstest.New(t),
+		RejectsSecrets: func(*directory.Connection) (newest, all bool) { return false, false },
 	}
 	h.Restart(t, h.DNS)
 	return h
@@ -71,7 +71,7 @@ func (h *Harness) Restart(t *testing.T, servers ...*dnstest.Server) {
 // CreateOrganization makes one with this slug.
 func (h *Harness) CreateOrganization(t *testing.T, slug string) string {
 	t.Helper()
-	return Run(t, h, api.Do.CreateOrganization, At(), api.NewOrganization{Slug: slug, OrganizationFields: api.OrganizationFields{Name: slug}}).ID
+	return Run(t, h, api.Do.CreateOrganization, AsOperator(), api.NewOrganization{Slug: slug, OrganizationFields: api.OrganizationFields{Name: slug}}).ID
 }
 
 // StoredOrganization returns what the ledger has of an organization.
@@ -83,7 +83,7 @@ func (h *Harness) StoredOrganization(org string) *state.Organization {
 // PutSettings puts settings, whatever was there.
 func (h *Harness) PutSettings(t *testing.T, s api.Settings) {
 	t.Helper()
-	Run(t, h, api.Do.PutSettings, At(), SettingsPatch(s))
+	Run(t, h, api.Do.PutSettings, AsOperator(), SettingsPatch(s))
 }
 
 // SignIn gives a user a session through the connection, as the subject.
@@ -92,7 +92,7 @@ func (h *Harness) SignIn(t *testing.T, c *directory.Connection, user, subject st
 	id := seal.NewID()
 	_, cookie := seal.MintToken("dom_us_session_")
 	_, transaction := seal.MintToken("t")
-	h.Ledger.Must(c.Organization, &command.OpenSession{
+	h.Ledger.MustApply(c.Organization, &command.OpenSession{
 		ID: directory.SessionID(id), Hash: cookie, User: directory.ResourceID(user), Connection: c.ID, ConnectionVersion: c.Version,
 		Transaction: transaction, TransactionExpiry: directory.Time(h.Ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
 		Issuer: c.Issuer, Subject: subject, SessionDetails: command.SessionDetails{Agent: "Firefox on Linux", Address: "192.0.2.7"},
@@ -119,14 +119,14 @@ func (h *Harness) ClaimDomain(t *testing.T, org, name string) api.Domain {
 // CreateRequest makes one and takes it through steps.
 func (h *Harness) CreateRequest(t *testing.T, org string, in api.NewConnectionRequest, names ...string) api.ConnectionRequest {
 	t.Helper()
-	return h.TakeSteps(t, Run(t, h, api.Do.CreateConnectionRequest, AsOwner(org), FullPatch(in)), names...)
+	return h.RunSteps(t, Run(t, h, api.Do.CreateConnectionRequest, AsOwner(org), FullPatch(in)), names...)
 }
 
-// TakeSteps takes a request through steps that must be allowed.
-func (h *Harness) TakeSteps(t *testing.T, r api.ConnectionRequest, names ...string) api.ConnectionRequest {
+// RunSteps takes a request through steps that must be allowed.
+func (h *Harness) RunSteps(t *testing.T, r api.ConnectionRequest, names ...string) api.ConnectionRequest {
 	t.Helper()
 	for _, name := range names {
-		next, err := Steps[name](t.Context(), h.Service, At(r.Organization.ID, r.ID), api.ConnectionRequestStep{Version: r.Version, Note: "look again"})
+		next, err := Steps[name](t.Context(), h.Service, AsOperator(r.Organization.ID, r.ID), api.ConnectionRequestStep{Version: r.Version, Note: "look again"})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -137,61 +137,61 @@ func (h *Harness) TakeSteps(t *testing.T, r api.ConnectionRequest, names ...stri
 
 // Steps are the operations that take a request a step further.
 var Steps = map[string]StepFunc{
-	"submit": stepBy(api.Do.SubmitConnectionRequest), "withdraw": stepBy(api.Do.WithdrawConnectionRequest), "return": stepBy(api.Do.ReturnConnectionRequest),
-	"approve": func(ctx context.Context, s api.Runner, at api.At, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
-		return api.Run(ctx, s, api.Do.ApproveConnectionRequest, at, api.ConnectionRequestApproval{ConnectionRequestStep: in})
+	"submit": newStepFunc(api.Do.SubmitConnectionRequest), "withdraw": newStepFunc(api.Do.WithdrawConnectionRequest), "return": newStepFunc(api.Do.ReturnConnectionRequest),
+	"approve": func(ctx context.Context, s api.Runner, call api.Call, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
+		return api.Run(ctx, s, api.Do.ApproveConnectionRequest, call, api.ConnectionRequestApproval{ConnectionRequestStep: in})
 	},
-	"activate": stepBy(api.Do.ActivateConnectionRequest), "disable": stepBy(api.Do.DisableConnectionRequest), "enable": stepBy(api.Do.EnableConnectionRequest),
+	"activate": newStepFunc(api.Do.ActivateConnectionRequest), "disable": newStepFunc(api.Do.DisableConnectionRequest), "enable": newStepFunc(api.Do.EnableConnectionRequest),
 }
 
 // Deps returns the dependencies of the harness's service, without a DNS resolver.
 func Deps(t testing.TB, h *Harness) admin.Deps {
 	return admin.Deps{
-		Proposer: h.Ledger, Viewer: h.Ledger, Operator: h.Crew, Keyring: h.Keyring, Identity: admintest.Identity,
+		Proposer: h.Ledger, Viewer: h.Ledger, Operator: h.Cluster, Keyring: h.Keyring, Identity: admintest.Identity,
 		Region: directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"},
-		Egress: egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, Last: egresstest.Loopback(t)}),
+		Egress: egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, BeforeConnect: egresstest.LoopbackOnly(t)}),
 		NewID:  seal.NewID, Now: h.Ledger.Now, Try: fsm.DryRun, LocksOut: oidc.LocksOut,
-		Refuses: func(_ context.Context, c *directory.Connection) (newest, all bool) { return h.Refuses(c) },
+		RejectsSecrets: func(_ context.Context, c *directory.Connection) (newest, all bool) { return h.RejectsSecrets(c) },
 	}
 }
 
-// At is where the operator asks something: an organization, what is in it, and what is below that.
-func At(place ...string) api.At {
-	place = append(place, "", "", "")
-	return api.At{Caller: api.Caller{Actor: Actor, Authority: api.Operator}, Organization: place[0], ID: place[1], Below: place[2]}
+// AsOperator is where the operator asks something: an organization, what is in it, and what is below that.
+func AsOperator(params ...string) api.Call {
+	params = append(params, "", "", "")
+	return api.Call{Caller: api.Caller{Actor: Actor, Authority: api.Operator}, Organization: params[0], ID: params[1], ChildID: params[2]}
 }
 
 // AsOwner is At for the organization's owner.
-func AsOwner(place ...string) api.At {
-	there := At(place...)
-	there.Caller = api.Caller{Actor: Owner, Authority: api.Owner, Organization: there.Organization}
-	return there
+func AsOwner(params ...string) api.Call {
+	call := AsOperator(params...)
+	call.Caller = api.Caller{Actor: Owner, Authority: api.Owner, Organization: call.Organization}
+	return call
 }
 
 // Run has the console do what it must not refuse. What is not sent is zero.
-func Run[In, Out any](t *testing.T, r api.Runner, o api.Operation[In, Out], at api.At, in ...In) Out {
+func Run[In, Out any](t *testing.T, r api.Runner, o api.Operation[In, Out], call api.Call, in ...In) Out {
 	t.Helper()
-	out, err := api.Run(t.Context(), r, o, at, append(in, *new(In))[0])
+	out, err := api.Run(t.Context(), r, o, call, append(in, *new(In))[0])
 	if err != nil {
 		t.Fatal(err)
 	}
 	return out
 }
 
-// WantRefusal has the console refuse something, and returns its words.
-func WantRefusal[In, Out any](
-	t *testing.T, r api.Runner, o api.Operation[In, Out], at api.At, kind directory.Kind, field string, in ...In,
+// WantRejected has the console refuse something, and returns its words.
+func WantRejected[In, Out any](
+	t *testing.T, r api.Runner, o api.Operation[In, Out], call api.Call, kind directory.Kind, field string, in ...In,
 ) string {
 	t.Helper()
-	_, err := api.Run(t.Context(), r, o, at, append(in, *new(In))[0])
+	_, err := api.Run(t.Context(), r, o, call, append(in, *new(In))[0])
 	WantError(t, err, kind, field)
 	return err.Error()
 }
 
 // EachPage asks for page after page.
-func EachPage(size int, ask func(api.Paging) api.NextPage) {
+func EachPage(size int, fetch func(api.Paging) api.NextPage) {
 	for p := (api.Paging{PageSize: size}); ; {
-		if p.PageToken = ask(p).NextPageToken; p.PageToken == "" {
+		if p.PageToken = fetch(p).NextPageToken; p.PageToken == "" {
 			return
 		}
 	}
@@ -239,7 +239,7 @@ func OrganizationPatch(text string) (patch api.Patch[api.OrganizationChange]) {
 // SettingsPatch names every setting.
 func SettingsPatch(s api.Settings) api.Patch[api.Settings] {
 	s.NewSCIM = cmp.Or(s.NewSCIM, "off")
-	patch, err := api.Named[api.Settings](s)
+	patch, err := api.NewPatch[api.Settings](s)
 	if err != nil {
 		panic(err)
 	}
@@ -248,7 +248,7 @@ func SettingsPatch(s api.Settings) api.Patch[api.Settings] {
 
 // FullPatch is a body that says all that there is to say.
 func FullPatch[T any](in T) api.Patch[T] {
-	patch, err := api.Named[T](in)
+	patch, err := api.NewPatch[T](in)
 	if err != nil {
 		panic(err)
 	}
@@ -272,10 +272,10 @@ func NewConnectionRequest(issuer *admintest.Issuer) api.NewConnectionRequest {
 }
 
 // StepFunc runs one step of a connection request.
-type StepFunc = func(context.Context, api.Runner, api.At, api.ConnectionRequestStep) (api.ConnectionRequest, error)
+type StepFunc = func(context.Context, api.Runner, api.Call, api.ConnectionRequestStep) (api.ConnectionRequest, error)
 
-func stepBy(o api.Operation[api.ConnectionRequestStep, api.ConnectionRequest]) StepFunc {
-	return func(ctx context.Context, s api.Runner, at api.At, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
-		return api.Run(ctx, s, o, at, in)
+func newStepFunc(o api.Operation[api.ConnectionRequestStep, api.ConnectionRequest]) StepFunc {
+	return func(ctx context.Context, s api.Runner, call api.Call, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
+		return api.Run(ctx, s, o, call, in)
 	}
 }

@@ -38,8 +38,8 @@ type line struct {
 	Hash         string            `json:"hash,omitempty"`
 }
 
-// erased is the prefix of a digest that has replaced a salt.
-const erased = "erased:"
+// erasedPrefix is the prefix of a digest that has replaced a salt.
+const erasedPrefix = "erased:"
 
 // Write returns the file of a log, whose rows come oldest first.
 func Write(organization string, rows iter.Seq[*directory.AuditRow]) ([]byte, error) {
@@ -47,52 +47,52 @@ func Write(organization string, rows iter.Seq[*directory.AuditRow]) ([]byte, err
 	lines := json.NewEncoder(&file)
 	err := lines.Encode(header{format, organization})
 	for row := range rows {
-		err = errors.Join(err, lines.Encode(lineOf(row)))
+		err = errors.Join(err, lines.Encode(toLine(row)))
 	}
 	return file.Bytes(), err
 }
 
-func lineOf(row *directory.AuditRow) line {
+func toLine(row *directory.AuditRow) line {
 	l := line{
-		ID: directory.Pair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Organization: string(row.Organization),
+		ID: directory.FormatPair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Organization: string(row.Organization),
 		Subject: row.Subject, Detail: row.Detail,
 	}
 	for _, change := range row.Changes {
 		l.Changes = append(l.Changes, api.AuditChange{Field: change.Field, Old: change.Old, New: change.New})
 	}
-	if row.Linked() {
-		l.Number, l.Previous, l.Hash = row.Number, hexOf(row.Previous), hexOf(row.Hash())
+	if row.IsLinked() {
+		l.Number, l.Previous, l.Hash = row.Number, encodeHash(row.Previous), encodeHash(row.Hash())
 	}
 	for _, value := range row.Values {
 		salt := hex.EncodeToString(value.Bytes[:])
 		if value.Erased {
-			salt = erased + salt
+			salt = erasedPrefix + salt
 		}
 		l.Salts = append(l.Salts, salt)
 	}
 	return l
 }
 
-func hexOf(hash directory.Hash) string { return hex.EncodeToString(hash[:]) }
+func encodeHash(hash directory.Hash) string { return hex.EncodeToString(hash[:]) }
 
-// row parses a line. Malformed content results in a different hash.
-func (l *line) row() *directory.AuditRow {
+// toRow parses a line. Malformed content results in a different hash.
+func (l *line) toRow() *directory.AuditRow {
 	row := &directory.AuditRow{
 		At: directory.Time(l.At.UnixMicro()), Actor: l.Actor, Event: l.Event, Organization: directory.OrganizationID(l.Organization),
 		Subject: l.Subject, Detail: l.Detail, AuditLink: directory.AuditLink{Number: l.Number, Values: make([]directory.AuditValue, len(l.Salts))},
 	}
-	read := func(to []byte, text string) {
+	decodeHex := func(to []byte, text string) {
 		raw, _ := hex.DecodeString(text)
 		copy(to, raw)
 	}
 	row.Seq, row.Ordinal, _ = directory.ParsePair(l.ID)
-	read(row.Previous[:], l.Previous)
+	decodeHex(row.Previous[:], l.Previous)
 	for _, change := range l.Changes {
 		row.Changes = append(row.Changes, directory.AuditChange{Field: change.Field, Old: change.Old, New: change.New})
 	}
 	for i, salt := range l.Salts {
-		salt, row.Values[i].Erased = strings.CutPrefix(salt, erased)
-		read(row.Values[i].Bytes[:], salt)
+		salt, row.Values[i].Erased = strings.CutPrefix(salt, erasedPrefix)
+		decodeHex(row.Values[i].Bytes[:], salt)
 	}
 	return row
 }
@@ -105,7 +105,7 @@ type Log struct {
 	Erased       int    `json:"erased"`    // values
 	Pruned       uint64 `json:"pruned"`    // rows before the first ones
 
-	chains [directory.AuditChains][]*directory.AuditRow
+	chains [directory.NumAuditChains][]*directory.AuditRow
 	rows   []*directory.AuditRow
 }
 
@@ -134,18 +134,18 @@ func (log *Log) add(text []byte) error {
 	if json.Unmarshal(text, &l) != nil {
 		return errors.New("is damaged")
 	}
-	row := l.row()
+	row := l.toRow()
 	log.rows = append(log.rows, row)
 	switch chain := log.chains[row.Chain()]; {
 	case l.Number == 0 && log.Unchained == log.Rows:
 		log.Unchained++
 		return nil
-	case !row.Linked() || hexOf(row.Hash()) != l.Hash:
-		return fmt.Errorf("was changed: row %s does not match its hash", idOf(row))
+	case !row.IsLinked() || encodeHash(row.Hash()) != l.Hash:
+		return fmt.Errorf("was changed: row %s does not match its hash", rowID(row))
 	case len(chain) == 0:
 		log.Pruned += row.Number - 1
 	case row.Previous != chain[len(chain)-1].Hash():
-		return fmt.Errorf("does not follow the row before it: the one before row %s is missing, or was changed", idOf(row))
+		return fmt.Errorf("does not follow the row before it: the one before row %s is missing, or was changed", rowID(row))
 	}
 	log.chains[row.Chain()] = append(log.chains[row.Chain()], row)
 	for _, value := range row.Values {

@@ -16,8 +16,8 @@ import (
 // partSize is how much of a backup is buffered and sent at a time. With S3's limit of 10,000 parts, a backup can have 160 GB.
 const partSize = 16 << 20
 
-// readTries is how often a read is tried. People wait for reads, so they fail sooner than uploads, which minio-go tries ten times.
-const readTries = 3
+// maxReadAttempts is how often a read is tried. People wait for reads, so they fail sooner than uploads, which minio-go tries ten times.
+const maxReadAttempts = 3
 
 // Bucket is a place in a service that speaks S3.
 type Bucket struct {
@@ -32,7 +32,7 @@ type BucketConfig struct {
 	Endpoint  string // https://s3.eu-central-1.amazonaws.com
 	Name      string
 	Prefix    string // of the names in it; "" or with a slash at its end
-	Location  string // the service's name for its region; "": detected
+	Region    string // the service's name for its region; "": detected
 	AccessKey string
 	SecretKey string
 	Role      *Role
@@ -45,8 +45,8 @@ func NewBucket(c BucketConfig) (*Bucket, error) {
 	host, secure := strings.CutPrefix(c.Endpoint, "https://")
 	host = strings.TrimPrefix(host, "http://")
 	options := minio.Options{
-		Creds: credentials.NewStaticV4(c.AccessKey, c.SecretKey, ""), Secure: secure, Region: c.Location,
-		Transport: markerWatch{c.Transport, &b.versioned},
+		Creds: credentials.NewStaticV4(c.AccessKey, c.SecretKey, ""), Secure: secure, Region: c.Region,
+		Transport: deleteMarkerDetector{c.Transport, &b.versioned},
 	}
 	if c.Role != nil {
 		options.Creds = c.Role.credentials()
@@ -55,20 +55,20 @@ func NewBucket(c BucketConfig) (*Bucket, error) {
 	if b.writer, err = minio.New(host, &options); err != nil {
 		return nil, err
 	}
-	options.MaxRetries = readTries
+	options.MaxRetries = maxReadAttempts
 	if b.reader.Client, err = minio.New(host, &options); err != nil {
 		return nil, err
 	}
 	return b, nil
 }
 
-// markerWatch notices delete markers, which minio-go's RemoveObject does not report.
-type markerWatch struct {
+// deleteMarkerDetector notices delete markers, which minio-go's RemoveObject does not report.
+type deleteMarkerDetector struct {
 	next http.RoundTripper
 	seen *atomic.Bool
 }
 
-func (w markerWatch) RoundTrip(req *http.Request) (*http.Response, error) {
+func (w deleteMarkerDetector) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := w.next.RoundTrip(req)
 	if err == nil && req.Method == http.MethodDelete && resp.Header.Get("X-Amz-Delete-Marker") == "true" {
 		w.seen.Store(true)
@@ -83,7 +83,7 @@ func (b *Bucket) String() string { return "s3://" + b.name + "/" + b.prefix }
 func (b *Bucket) List(ctx context.Context) (names []string, err error) {
 	for object := range b.reader.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix}) {
 		if object.Err != nil {
-			return nil, explain(object.Err)
+			return nil, translateS3Error(object.Err)
 		}
 		names = append(names, strings.TrimPrefix(object.Key, b.prefix))
 	}
@@ -96,7 +96,7 @@ func (b *Bucket) List(ctx context.Context) (names []string, err error) {
 
 // Create implements Place.
 func (b *Bucket) Create(ctx context.Context, name string) (File, error) {
-	sent, w := io.Pipe()
+	body, w := io.Pipe()
 	u := &upload{PipeWriter: w, done: make(chan error, 1)}
 	options := minio.PutObjectOptions{
 		PartSize: partSize, ContentType: "application/octet-stream",
@@ -104,9 +104,9 @@ func (b *Bucket) Create(ctx context.Context, name string) (File, error) {
 		SendContentMd5: !s3utils.IsGoogleEndpoint(*b.writer.EndpointURL()),
 	}
 	go func() {
-		_, err := b.writer.PutObject(ctx, b.name, b.prefix+name, sent, -1, options)
-		err = explain(err)
-		_ = sent.CloseWithError(err) // the writer gets the error
+		_, err := b.writer.PutObject(ctx, b.name, b.prefix+name, body, -1, options)
+		err = translateS3Error(err)
+		_ = body.CloseWithError(err) // the writer gets the error
 		u.done <- err
 	}()
 	return u, nil
@@ -132,10 +132,10 @@ func (u *upload) Abort() { _ = u.CloseWithError(errAborted) }
 // Open implements Place.
 func (b *Bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	body, _, _, err := b.reader.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
-	return body, explain(err)
+	return body, translateS3Error(err)
 }
 
 // Delete implements Place.
 func (b *Bucket) Delete(ctx context.Context, name string) error {
-	return explain(b.writer.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
+	return translateS3Error(b.writer.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
 }

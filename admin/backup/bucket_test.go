@@ -15,24 +15,24 @@ import (
 	"domicile/internal/egress"
 )
 
-func bucketConfig(server *backuptest.Server) BucketConfig {
+func newBucketConfig(server *backuptest.Server) BucketConfig {
 	return BucketConfig{
 		Endpoint: server.URL, Name: backuptest.Bucket, Prefix: "eu/", AccessKey: backuptest.AccessKey, SecretKey: "made-up",
 		Transport: egress.New(egress.Config{Kind: egress.ToBackup, AllowLoopback: true, AllowHTTP: true}).HTTP().Transport,
 	}
 }
 
-func bucketWorld(t *testing.T, c BucketConfig) *world {
+func newBucketFixture(t *testing.T, c BucketConfig) *fixture {
 	t.Helper()
 	bucket, err := NewBucket(c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return newWorld(bucket)
+	return newFixture(bucket)
 }
 
-func TestBucket_objectLock(t *testing.T) {
-	w := bucketWorld(t, bucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: true})))
+func TestBucket_supportsObjectLock(t *testing.T) {
+	w := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: true})))
 	w.runHours(t, 1)
 	if files := w.files(t); len(files) != 1 {
 		t.Errorf("the bucket has %q", files)
@@ -40,7 +40,7 @@ func TestBucket_objectLock(t *testing.T) {
 }
 
 // minio-go recognizes Google by the host name. The transport connects to the imitation, whatever the name.
-func TestBucket_google(t *testing.T) {
+func TestBucket_supportsGoogleCloudStorage(t *testing.T) {
 	server := backuptest.New(t, backuptest.Options{Google: true})
 	transport := server.Client().Transport.(*http.Transport).Clone()
 	transport.TLSClientConfig.ServerName = "127.0.0.1"
@@ -48,9 +48,9 @@ func TestBucket_google(t *testing.T) {
 		return new(net.Dialer).DialContext(ctx, network, server.Listener.Addr().String())
 	}
 	defer transport.CloseIdleConnections()
-	c := bucketConfig(server)
+	c := newBucketConfig(server)
 	c.Endpoint, c.Transport = "https://storage.googleapis.com", transport
-	w := bucketWorld(t, c)
+	w := newBucketFixture(t, c)
 	w.runHours(t, 4)
 	if files := w.files(t); len(files) != 3 {
 		t.Errorf("the bucket has %q", files)
@@ -59,7 +59,7 @@ func TestBucket_google(t *testing.T) {
 
 func TestBucket_warnsAboutDeleteMarkers(t *testing.T) {
 	for _, versioned := range []bool{false, true} {
-		w := bucketWorld(t, bucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: versioned})))
+		w := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: versioned})))
 		w.Retention.Hours = 0
 		if w.runHours(t, 1); w.log.Len() > 0 {
 			t.Errorf("before the first deletion: %s", &w.log)
@@ -71,7 +71,7 @@ func TestBucket_warnsAboutDeleteMarkers(t *testing.T) {
 	}
 }
 
-func TestBucket_namesTheCause(t *testing.T) {
+func TestBucket_errorsExplainCause(t *testing.T) {
 	server, denying := backuptest.New(t, backuptest.Options{}), backuptest.New(t, backuptest.Options{})
 	denying.Denied.Store(true)
 	hangUp := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
@@ -83,12 +83,12 @@ func TestBucket_namesTheCause(t *testing.T) {
 		"host cannot be reached":    func(c *BucketConfig) { c.Endpoint = hangUp.URL },
 		"backup.s3.allow_private":   func(c *BucketConfig) { c.Transport = egress.New(egress.Config{AllowHTTP: true}).HTTP().Transport },
 	} {
-		c := bucketConfig(server)
+		c := newBucketConfig(server)
 		change(&c)
-		w := bucketWorld(t, c)
-		_, listed := w.List(t.Context())
-		_, opened := w.Place.Open(t.Context(), markName)
-		for _, err := range []error{listed, opened} {
+		w := newBucketFixture(t, c)
+		_, listErr := w.List(t.Context())
+		_, openErr := w.Location.Open(t.Context(), ownerFileName)
+		for _, err := range []error{listErr, openErr} {
 			if err == nil || !strings.Contains(err.Error(), want) || errors.Is(err, fs.ErrNotExist) {
 				t.Errorf("got %v, want %q", err, want)
 			}
@@ -96,31 +96,31 @@ func TestBucket_namesTheCause(t *testing.T) {
 	}
 }
 
-func TestBucket_interruptedListIsNotEmpty(t *testing.T) {
-	w := bucketWorld(t, bucketConfig(backuptest.New(t, backuptest.Options{})))
+func TestBucket_canceledListReturnsError(t *testing.T) {
+	w := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{})))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if names, err := w.Place.List(ctx); err == nil {
+	if names, err := w.Location.List(ctx); err == nil {
 		t.Errorf("listed %q", names)
 	}
 }
 
-// recorder is a transport that sends nothing.
-type recorder struct{ host string }
+// hostRecorder is a transport that sends nothing.
+type hostRecorder struct{ host string }
 
-func (r *recorder) RoundTrip(req *http.Request) (*http.Response, error) {
+func (r *hostRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
 	r.host = req.URL.Host
 	return &http.Response{StatusCode: http.StatusForbidden, Body: http.NoBody}, nil
 }
 
-func TestBucket_callsTheHostsInTheManual(t *testing.T) {
+func TestBucket_usesDocumentedHosts(t *testing.T) {
 	manual, err := os.ReadFile("../../docs/backup.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, endpoint := range []string{"https://s3.eu-central-1.amazonaws.com", "https://storage.googleapis.com"} {
-		var r recorder
-		_, _ = bucketWorld(t, BucketConfig{Endpoint: endpoint, Name: "my-bucket", Transport: &r}).List(t.Context())
+		var r hostRecorder
+		_, _ = newBucketFixture(t, BucketConfig{Endpoint: endpoint, Name: "my-bucket", Transport: &r}).List(t.Context())
 		host := "`" + strings.NewReplacer("my-bucket", "BUCKET", "eu-central-1", "REGION").Replace(r.host) + "`"
 		if !strings.Contains(r.host, ".") || !strings.Contains(string(manual), host) {
 			t.Errorf("for %s the manual does not name %s", endpoint, host)

@@ -18,24 +18,24 @@ const copyExtension = ".deleted"
 // IsCopy reports whether a file's name or path is that of a copy.
 func IsCopy(name string) bool { return strings.HasSuffix(name, copyExtension) }
 
-// CopyNamed parses the name of a copy.
-func (s *Store) CopyNamed(name string) (Backup, bool) {
-	rest, ours := strings.CutPrefix(name, s.Identity.Region+"-")
+// ParseCopyName parses the name of a copy.
+func (s *Store) ParseCopyName(name string) (Backup, bool) {
+	rest, hasPrefix := strings.CutPrefix(name, s.Identity.Region+"-")
 	rest, isCopy := strings.CutSuffix(rest, copyExtension)
-	moment, seq, _ := strings.Cut(rest, "-")
-	at, err := time.Parse(timeFormat, moment)
-	return Backup{name, at}, ours && isCopy && err == nil && seq != "" && strings.Trim(seq, "0123456789") == ""
+	timestamp, seq, _ := strings.Cut(rest, "-")
+	at, err := time.Parse(timeFormat, timestamp)
+	return Backup{name, at}, hasPrefix && isCopy && err == nil && seq != "" && strings.Trim(seq, "0123456789") == ""
 }
 
 // Copies returns the copies of deleted organizations, the newest first. It returns within QuickTimeout.
 func (s *Store) Copies(ctx context.Context) ([]Backup, error) {
-	c, err := s.quickContents(ctx)
-	return s.copiesIn(c), err
+	c, err := s.listFilesWithTimeout(ctx)
+	return s.filterCopies(c), err
 }
 
-func (s *Store) copiesIn(c contents) (copies []Backup) {
+func (s *Store) filterCopies(c listing) (copies []Backup) {
 	for _, name := range slices.Backward(c.names) {
-		if b, ok := s.CopyNamed(name); ok {
+		if b, ok := s.ParseCopyName(name); ok {
 			copies = append(copies, b)
 		}
 	}
@@ -45,12 +45,12 @@ func (s *Store) copiesIn(c contents) (copies []Backup) {
 // AddCopy saves the copy of an organization and verifies it. The seq makes its name unique, so it neither waits for a backup nor delays one.
 func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write func(io.Writer) error) (Backup, error) {
 	now = now.UTC().Truncate(time.Second)
-	made := Backup{fmt.Sprintf("%s-%s-%d%s", s.Identity.Region, now.Format(timeFormat), seq, copyExtension), now}
-	err := s.within(ctx, runTimeout, func(ctx context.Context) error {
-		if _, _, err := s.admit(ctx); err != nil {
+	file := Backup{fmt.Sprintf("%s-%s-%d%s", s.Identity.Region, now.Format(timeFormat), seq, copyExtension), now}
+	err := s.withTimeout(ctx, runTimeout, func(ctx context.Context) error {
+		if _, _, err := s.checkMayWrite(ctx); err != nil {
 			return err
 		}
-		return s.write(ctx, made, func(_ context.Context, to io.WriteCloser) error {
+		return s.write(ctx, file, func(_ context.Context, to io.WriteCloser) error {
 			if err := write(to); err != nil {
 				return err
 			}
@@ -60,24 +60,24 @@ func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write fu
 	if err != nil {
 		return Backup{}, err
 	}
-	return made, nil
+	return file, nil
 }
 
 // expiredCopies returns this ledger's copies that are older than any backup may be, and unfinished ones.
-func (k *Keeper) expiredCopies(ctx context.Context, c contents, lineage Lineage) (names []string, errs []error) {
+func (k *Scheduler) expiredCopies(ctx context.Context, c listing, lineage Lineage) (names []string, errs []error) {
 	for _, name := range c.names {
-		begun, _, _ := strings.Cut(name, copyExtension+".")
-		b, ok := k.CopyNamed(begun + copyExtension)
+		base, _, _ := strings.Cut(name, copyExtension+".")
+		b, ok := k.ParseCopyName(base + copyExtension)
 		if ok && strings.HasSuffix(name, ".partial") && k.Now().Sub(b.At) > 2*runTimeout {
 			names = append(names, name)
 		}
 	}
-	for _, b := range k.copiesIn(c) {
-		if k.Now().Sub(b.At) <= k.Retention.longest() || b.At.Before(lineage.Since.Truncate(time.Second)) {
+	for _, b := range k.filterCopies(c) {
+		if k.Now().Sub(b.At) <= k.Retention.maxAge() || b.At.Before(lineage.Since.Truncate(time.Second)) {
 			continue
 		}
-		switch l, err := k.label(ctx, b.Name); {
-		case errors.Is(err, errArchived), damaged(err), err == nil && k.ofLedger(l, lineage):
+		switch header, err := k.readHeader(ctx, b.Name); {
+		case errors.Is(err, errArchived), isDamaged(err), err == nil && k.belongsToLedger(header, lineage):
 			names = append(names, b.Name)
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			errs = append(errs, err)

@@ -11,24 +11,24 @@ import (
 	"time"
 )
 
-func (w *world) addCopy(t *testing.T) (Backup, error) {
+func (w *fixture) addCopy(t *testing.T) (Backup, error) {
 	w.seq++
 	return w.AddCopy(t.Context(), w.now, w.seq, func(out io.Writer) error {
-		err := json.NewEncoder(out).Encode(Label{w.Identity.Region, w.Identity.Cluster, w.seq, w.lineage.Founded})
-		_, end := io.WriteString(out, whole)
-		return errors.Join(err, end)
+		err := json.NewEncoder(out).Encode(Header{w.Identity.Region, w.Identity.Cluster, w.seq, w.lineage.Founded})
+		_, writeErr := io.WriteString(out, backupBody)
+		return errors.Join(err, writeErr)
 	})
 }
 
-func TestCopy_isNoBackupAndExpires(t *testing.T) {
-	place := Directory{Path: t.TempDir(), AnyDisk: true}
-	w := newWorld(place)
+func TestCopy_isNotTreatedAsBackupAndExpires(t *testing.T) {
+	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
+	w := newFixture(location)
 	saved, err := w.addCopy(t)
 	if err != nil {
 		t.Fatal(err)
 	}
 	partial := saved.Name + ".1.partial"
-	if err := os.WriteFile(filepath.Join(place.Path, partial), nil, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(location.Path, partial), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := (&BootstrapGuard{Store: w.Store}).Check(t.Context()); err != nil {
@@ -46,9 +46,9 @@ func TestCopy_isNoBackupAndExpires(t *testing.T) {
 	}
 }
 
-func TestCopy_ofAnotherLedgerStays(t *testing.T) {
-	place := Directory{Path: t.TempDir(), AnyDisk: true}
-	lost, successor := newWorld(place), newWorld(place)
+func TestCopy_isNotDeletedByAnotherLedger(t *testing.T) {
+	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
+	lost, successor := newFixture(location), newFixture(location)
 	successor.lineage.Founded = start.Add(time.Minute)
 	saved, err := lost.addCopy(t)
 	if err != nil {
@@ -58,7 +58,7 @@ func TestCopy_ofAnotherLedgerStays(t *testing.T) {
 		t.Error("another ledger has deleted it")
 	}
 	_, err = lost.addCopy(t)
-	if _, refused := errors.AsType[*EarlierError](err); !refused {
+	if _, ok := errors.AsType[*EarlierRegionError](err); !ok {
 		t.Errorf("a copy beside the backups of another ledger: %v", err)
 	}
 }

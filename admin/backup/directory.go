@@ -18,9 +18,9 @@ import (
 // Directory is a place that all nodes of a region mount.
 type Directory struct {
 	Path string
-	// AnyDisk allows a directory on the node's own disk, for development. Otherwise that is refused: nothing is mounted there, and the
+	// AllowLocalDisk allows a directory on the node's own disk, for development. Otherwise that is refused: nothing is mounted there, and the
 	// backups would be lost with the node.
-	AnyDisk bool
+	AllowLocalDisk bool
 	// DataDir is the node's data directory.
 	DataDir string
 }
@@ -28,42 +28,42 @@ type Directory struct {
 // String implements Place.
 func (d Directory) String() string { return d.Path }
 
-// mounted returns an error if the directory is missing, or on the node's own disk.
-func (d Directory) mounted() error {
-	here, err := os.Stat(d.Path)
+// checkMounted returns an error if the directory is missing, or on the node's own disk.
+func (d Directory) checkMounted() error {
+	info, err := os.Stat(d.Path)
 	if err != nil {
 		return err
 	}
-	if !here.IsDir() {
+	if !info.IsDir() {
 		return fmt.Errorf("%s is no directory", d.Path)
 	}
 	root, err := os.Stat("/")
 	if err != nil {
 		return err
 	}
-	if !d.AnyDisk && deviceOf(here) == deviceOf(root) {
+	if !d.AllowLocalDisk && fileDevice(info) == fileDevice(root) {
 		return fmt.Errorf("%s is on the node's own disk, whose loss would take the backups along: mount a file system there that all nodes share", d.Path)
 	}
 	return nil
 }
 
-// onDataVolume reports whether the backups would be lost with the data directory's volume.
-func (d Directory) onDataVolume() bool {
-	device, ok := deviceAt(d.Path)
+// isOnDataVolume reports whether the backups would be lost with the data directory's volume.
+func (d Directory) isOnDataVolume() bool {
+	device, ok := pathDevice(d.Path)
 	data := d.DataDir
 	if _, err := os.Stat(data); err != nil {
 		data = filepath.Dir(data) // The node creates it at its first start.
 	}
-	if other, known := deviceAt(data); !ok || !known || other != device {
+	if other, known := pathDevice(data); !ok || !known || other != device {
 		return false
 	}
 	// The root file system is refused, or expected in development.
-	root, _ := deviceAt("/")
+	root, _ := pathDevice("/")
 	return device != root || strings.HasPrefix(filepath.Clean(d.Path)+"/", filepath.Clean(d.DataDir)+"/")
 }
 
-// writable returns an error if this process cannot create files in the directory. It creates none.
-func (d Directory) writable() error {
+// checkWritable returns an error if this process cannot create files in the directory. It creates none.
+func (d Directory) checkWritable() error {
 	err := unix.Access(d.Path, unix.W_OK|unix.X_OK)
 	if errors.Is(err, unix.EROFS) {
 		return fmt.Errorf("%s is read-only; under systemd, add it to ReadWritePaths of the unit", d.Path)
@@ -74,15 +74,15 @@ func (d Directory) writable() error {
 	return nil
 }
 
-func deviceAt(path string) (uint64, bool) {
+func pathDevice(path string) (uint64, bool) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return 0, false
 	}
-	return deviceOf(info), true
+	return fileDevice(info), true
 }
 
-func deviceOf(info os.FileInfo) uint64 {
+func fileDevice(info os.FileInfo) uint64 {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		return uint64(stat.Dev)
 	}
@@ -91,7 +91,7 @@ func deviceOf(info os.FileInfo) uint64 {
 
 // List implements Place.
 func (d Directory) List(context.Context) ([]string, error) {
-	if err := d.mounted(); err != nil {
+	if err := d.checkMounted(); err != nil {
 		return nil, err
 	}
 	entries, err := os.ReadDir(d.Path)
@@ -107,7 +107,7 @@ func (d Directory) List(context.Context) ([]string, error) {
 
 // Create implements Place.
 func (d Directory) Create(_ context.Context, name string) (File, error) {
-	if err := d.mounted(); err != nil {
+	if err := d.checkMounted(); err != nil {
 		return nil, err
 	}
 	return newfile.Create(filepath.Join(d.Path, name))
@@ -115,7 +115,7 @@ func (d Directory) Create(_ context.Context, name string) (File, error) {
 
 // Open implements Place.
 func (d Directory) Open(_ context.Context, name string) (io.ReadCloser, error) {
-	if err := d.mounted(); err != nil {
+	if err := d.checkMounted(); err != nil {
 		return nil, err
 	}
 	return os.Open(filepath.Join(d.Path, name))

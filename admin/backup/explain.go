@@ -16,8 +16,8 @@ const invalidCredentials = "the service rejects the credentials: check the keys,
 // errArchived marks an object that a lifecycle rule has moved to a storage class that cannot be read.
 var errArchived = errors.New("the backup is in an archive storage class: restore it in the bucket first")
 
-// causes explains the error codes of S3 that a configuration can cause.
-var causes = map[string]string{
+// s3ErrorHints explains the error codes of S3 that a configuration can cause.
+var s3ErrorHints = map[string]string{
 	minio.NoSuchBucket:             "the bucket does not exist: check backup.to and backup.s3.endpoint",
 	minio.AccessDenied:             "the credentials lack a permission for the bucket",
 	"InvalidAccessKeyId":           invalidCredentials,
@@ -26,8 +26,8 @@ var causes = map[string]string{
 	"RequestTimeTooSkewed":         "this machine's clock differs from the service's",
 }
 
-// explain turns an error of minio-go into one that names the cause. Only a missing object is fs.ErrNotExist; a missing bucket is not.
-func explain(err error) error {
+// translateS3Error turns an error of minio-go into one that names the cause. Only a missing object is fs.ErrNotExist; a missing bucket is not.
+func translateS3Error(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -36,22 +36,22 @@ func explain(err error) error {
 		return fmt.Errorf("%w: %w", fs.ErrNotExist, err)
 	case code == "InvalidObjectState":
 		return fmt.Errorf("%w (%s: %w)", errArchived, code, err)
-	case causes[code] != "":
-		return fmt.Errorf("%s (%s: %w)", causes[code], code, err)
+	case s3ErrorHints[code] != "":
+		return fmt.Errorf("%s (%s: %w)", s3ErrorHints[code], code, err)
 	case code != "":
 		return fmt.Errorf("%s: %w", code, err)
 	case errors.Is(err, egress.ErrRefusedAddress):
-		return fmt.Errorf("%s; a private network must be in backup.s3.allow_private", describe(err))
+		return fmt.Errorf("%s; a private network must be in backup.s3.allow_private", describeRequestError(err))
 	}
 	if _, ok := errors.AsType[*url.Error](err); ok {
-		return errors.New(describe(err))
+		return errors.New(describeRequestError(err))
 	}
 	return err
 }
 
-// describe returns the text of a failed request without its URL, and with the details that egress hides from tenants. The operator chose
+// describeRequestError returns the text of a failed request without its URL, and with the details that egress hides from tenants. The operator chose
 // this address, and needs them.
-func describe(err error) string {
+func describeRequestError(err error) string {
 	if e, ok := errors.AsType[*egress.Error](err); ok {
 		return fmt.Sprintf("%v (%v)", e.Reason, e.Cause)
 	}

@@ -16,58 +16,58 @@ import (
 	"domicile/internal/seal"
 )
 
-const whole = "the ledger, whole"
+const backupBody = "the ledger, whole"
 
-// world is a keeper over a place, with a clock of its own. Its backups are a label in JSON and the text whole.
-type world struct {
-	*Keeper
+// fixture is a keeper over a place, with a clock of its own. Its backups are a label in JSON and the text whole.
+type fixture struct {
+	*Scheduler
 	now     time.Time
 	lineage Lineage
 	since   time.Time
 	seq     uint64
 	taken   int
-	fails   error // of the next backup, in its middle
+	takeErr error // of the next backup, in its middle
 	log     strings.Builder
 }
 
-func newWorld(place Place) *world {
-	w := &world{now: start, lineage: Lineage{Founded: start}}
-	w.Keeper = New(Config{
+func newFixture(location Location) *fixture {
+	w := &fixture{now: start, lineage: Lineage{Founded: start}}
+	w.Scheduler = New(Config{
 		Store: &Store{
-			Place: place, Identity: seal.Identity{Region: "eu", Cluster: "c1"},
+			Location: location, Identity: seal.Identity{Region: "eu", Cluster: "c1"},
 			Open: func(r io.Reader) (io.Reader, error) {
-				if text, err := io.ReadAll(r); err != nil || !strings.HasSuffix(string(text), whole) {
+				if text, err := io.ReadAll(r); err != nil || !strings.HasSuffix(string(text), backupBody) {
 					return nil, errors.New("damaged")
 				}
-				return strings.NewReader(whole), nil
+				return strings.NewReader(backupBody), nil
 			},
-			LabelOf: func(r io.Reader) (l Label, err error) {
-				if json.NewDecoder(r).Decode(&l) != nil {
-					return l, seal.ErrNotAuthentic
+			ReadHeader: func(r io.Reader) (header Header, err error) {
+				if json.NewDecoder(r).Decode(&header) != nil {
+					return header, seal.ErrNotAuthentic
 				}
-				return l, nil
+				return header, nil
 			},
 			Lineage: func(context.Context) (Lineage, error) {
 				return Lineage{w.lineage.Founded, w.lineage.Restored, w.since, w.seq}, nil
 			},
 		},
-		Every: time.Hour, Retention: Retention{Hours: 2},
+		Interval: time.Hour, Retention: Retention{Hours: 2},
 		Take: func(_ context.Context, out io.WriteCloser) error {
 			w.taken++
 			w.seq++
-			err := json.NewEncoder(out).Encode(Label{w.Identity.Region, w.Identity.Cluster, w.seq, w.lineage.Founded})
-			if _, end := io.WriteString(out, whole); err != nil || end != nil || w.fails != nil {
-				return errors.Join(err, end, w.fails)
+			err := json.NewEncoder(out).Encode(Header{w.Identity.Region, w.Identity.Cluster, w.seq, w.lineage.Founded})
+			if _, writeErr := io.WriteString(out, backupBody); err != nil || writeErr != nil || w.takeErr != nil {
+				return errors.Join(err, writeErr, w.takeErr)
 			}
 			return out.Close()
 		},
-		Leads: func() bool { return true }, Now: func() time.Time { return w.now }, Logger: slog.New(slog.NewTextHandler(&w.log, nil)),
+		IsLeader: func() bool { return true }, Now: func() time.Time { return w.now }, Logger: slog.New(slog.NewTextHandler(&w.log, nil)),
 	})
 	return w
 }
 
 // runHours runs the keeper once an hour.
-func (w *world) runHours(t *testing.T, hours int) {
+func (w *fixture) runHours(t *testing.T, hours int) {
 	t.Helper()
 	for range hours {
 		w.now = w.now.Add(time.Hour)
@@ -75,26 +75,26 @@ func (w *world) runHours(t *testing.T, hours int) {
 	}
 }
 
-func (w *world) run(t *testing.T) {
+func (w *fixture) run(t *testing.T) {
 	t.Helper()
 	if err := w.Run(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (w *world) files(t *testing.T) []string {
+func (w *fixture) files(t *testing.T) []string {
 	t.Helper()
-	names, err := w.Place.List(t.Context())
+	names, err := w.Location.List(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return slices.DeleteFunc(names, func(name string) bool { return name == markName })
+	return slices.DeleteFunc(names, func(name string) bool { return name == ownerFileName })
 }
 
-// TestKeeper takes backups by schedule, over two nodes that lead in turn.
-func TestKeeper(t *testing.T) {
-	place := Directory{Path: t.TempDir(), AnyDisk: true}
-	first, second := newWorld(place), newWorld(place)
+// TestScheduler_keepsScheduleAcrossLeaderChanges takes backups by schedule, over two nodes that lead in turn.
+func TestScheduler_keepsScheduleAcrossLeaderChanges(t *testing.T) {
+	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
+	first, second := newFixture(location), newFixture(location)
 	first.run(t)
 	first.now = first.now.Add(59 * time.Minute)
 	first.run(t)
@@ -116,29 +116,29 @@ func TestKeeper(t *testing.T) {
 		t.Error("who leads again takes a backup, though another node just did")
 	}
 	for _, name := range []string{".1.partial", ".2.partial"} {
-		begun := second.now.Add(-3 * time.Hour)
+		started := second.now.Add(-3 * time.Hour)
 		if name == ".2.partial" {
-			begun = second.now // another node may still write it
+			started = second.now // another node may still write it
 		}
-		if err := os.WriteFile(filepath.Join(place.Path, nameOf("eu", begun)+name), nil, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(location.Path, backupFileName("eu", started)+name), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	second.now = second.now.Add(time.Hour)
 	second.run(t)
-	if left, err := filepath.Glob(filepath.Join(place.Path, "*.partial")); err != nil || len(left) != 1 || !strings.HasSuffix(left[0], ".2.partial") {
+	if left, err := filepath.Glob(filepath.Join(location.Path, "*.partial")); err != nil || len(left) != 1 || !strings.HasSuffix(left[0], ".2.partial") {
 		t.Errorf("of the backups that were never finished %q are left, %v", left, err)
 	}
-	info, err := os.Stat(filepath.Join(place.Path, second.files(t)[0]))
+	info, err := os.Stat(filepath.Join(location.Path, second.files(t)[0]))
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("others may read a backup: %v, %v", info.Mode(), err)
 	}
 }
 
-func TestKeeper_lostFile(t *testing.T) {
-	w := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+func TestScheduler_replacesLostBackup(t *testing.T) {
+	w := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	w.run(t)
-	if err := w.Place.Delete(t.Context(), w.files(t)[0]); err != nil {
+	if err := w.Location.Delete(t.Context(), w.files(t)[0]); err != nil {
 		t.Fatal(err)
 	}
 	w.now = w.now.Add(time.Minute)
@@ -147,18 +147,18 @@ func TestKeeper_lostFile(t *testing.T) {
 	}
 }
 
-// TestKeeper_broken: an invalid file never counts as a backup, and never displaces a valid one.
-func TestKeeper_broken(t *testing.T) {
-	place := Directory{Path: t.TempDir(), AnyDisk: true}
-	w := newWorld(place)
+// TestScheduler_ignoresInvalidBackups: an invalid file never counts as a backup, and never displaces a valid one.
+func TestScheduler_ignoresInvalidBackups(t *testing.T) {
+	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
+	w := newFixture(location)
 	w.run(t)
 	good := w.files(t)
 	w.now = w.now.Add(3 * time.Hour)
-	w.fails = errors.New("the connection broke")
-	if err := w.Run(t.Context()); !errors.Is(err, w.fails) {
+	w.takeErr = errors.New("the connection broke")
+	if err := w.Run(t.Context()); !errors.Is(err, w.takeErr) {
 		t.Errorf("half a backup: %v", err)
 	}
-	w.fails = nil
+	w.takeErr = nil
 	w.Open = func(io.Reader) (io.Reader, error) { return nil, errors.New("a bad disk") }
 	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "a bad disk") {
 		t.Errorf("a backup that is read otherwise: %v", err)
@@ -166,27 +166,27 @@ func TestKeeper_broken(t *testing.T) {
 	if files := w.files(t); !slices.Equal(files, good) {
 		t.Errorf("there are %q, want %q", files, good)
 	}
-	if got := w.proven.Load(); got != start.Unix() {
+	if got := w.lastVerified.Load(); got != start.Unix() {
 		t.Errorf("the newest proven one is of %s", time.Unix(got, 0))
 	}
 
 	// A node that begins to lead does not trust what it finds.
-	if err := os.WriteFile(filepath.Join(place.Path, good[0]), []byte("the ledger"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(location.Path, good[0]), []byte("the ledger"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	next := newWorld(place)
+	next := newFixture(location)
 	next.run(t)
 	if next.taken != 1 {
 		t.Error("a damaged backup counts as one")
 	}
 }
 
-// TestKeeper_foreign: backups of two regions, or of two clusters, never mix.
-func TestKeeper_foreign(t *testing.T) {
-	place := Directory{Path: t.TempDir(), AnyDisk: true}
-	newWorld(place).run(t)
+// TestScheduler_rejectsLocationOfOtherRegionOrCluster: backups of two regions, or of two clusters, never mix.
+func TestScheduler_rejectsLocationOfOtherRegionOrCluster(t *testing.T) {
+	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
+	newFixture(location).run(t)
 	for _, other := range []seal.Identity{{Region: "us", Cluster: "c1"}, {Region: "eu", Cluster: "c2"}} {
-		w := newWorld(place)
+		w := newFixture(location)
 		w.Identity = other
 		if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "a place of its own") || w.taken != 0 {
 			t.Errorf("%v: %v, %d taken", other, err, w.taken)
@@ -194,26 +194,26 @@ func TestKeeper_foreign(t *testing.T) {
 	}
 }
 
-// TestDirectory_notMounted: a mounted directory that is gone leaves an empty one on the node's own disk.
-func TestDirectory_notMounted(t *testing.T) {
-	w := newWorld(Directory{Path: "/etc"})
+// TestDirectory_rejectsUnmountedPath: a mounted directory that is gone leaves an empty one on the node's own disk.
+func TestDirectory_rejectsUnmountedPath(t *testing.T) {
+	w := newFixture(Directory{Path: "/etc"})
 	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "own disk") || w.taken != 0 {
 		t.Errorf("%v, %d taken", err, w.taken)
 	}
-	w.Place = Directory{Path: filepath.Join(t.TempDir(), "gone")}
+	w.Location = Directory{Path: filepath.Join(t.TempDir(), "gone")}
 	if err := w.Run(t.Context()); !errors.Is(err, os.ErrNotExist) || w.taken != 0 {
 		t.Errorf("%v, %d taken", err, w.taken)
 	}
 }
 
-// stuck is a place whose server is gone: no call returns.
-type stuck struct{ Place }
+// hangingLocation is a place whose server is gone: no call returns.
+type hangingLocation struct{ Location }
 
-func (stuck) Open(context.Context, string) (io.ReadCloser, error) { select {} }
+func (hangingLocation) Open(context.Context, string) (io.ReadCloser, error) { select {} }
 
-// TestKeeper_stuck: the leader's other jobs, and the end of the process, do not wait for a place that hangs.
-func TestKeeper_stuck(t *testing.T) {
-	w := newWorld(stuck{Directory{Path: t.TempDir(), AnyDisk: true}})
+// TestScheduler_doesNotWaitForHangingLocation: the leader's other jobs, and the end of the process, do not wait for a place that hangs.
+func TestScheduler_doesNotWaitForHangingLocation(t *testing.T) {
+	w := newFixture(hangingLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}})
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	if err := w.Run(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -224,62 +224,62 @@ func TestKeeper_stuck(t *testing.T) {
 	}
 }
 
-// faulty is a place in which some operations fail.
-type faulty struct {
-	Place
-	fault func(op, name string) error
+// faultyLocation is a place in which some operations fail.
+type faultyLocation struct {
+	Location
+	injectErr func(op, name string) error
 }
 
-func (f faulty) List(ctx context.Context) ([]string, error) {
-	if err := f.fault("list", ""); err != nil {
+func (f faultyLocation) List(ctx context.Context) ([]string, error) {
+	if err := f.injectErr("list", ""); err != nil {
 		return nil, err
 	}
-	return f.Place.List(ctx)
+	return f.Location.List(ctx)
 }
 
-func (f faulty) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	if err := f.fault("open", name); err != nil {
+func (f faultyLocation) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	if err := f.injectErr("open", name); err != nil {
 		return nil, err
 	}
-	return f.Place.Open(ctx, name)
+	return f.Location.Open(ctx, name)
 }
 
-func (f faulty) Delete(ctx context.Context, name string) error {
-	if err := f.fault("delete", name); err != nil {
+func (f faultyLocation) Delete(ctx context.Context, name string) error {
+	if err := f.injectErr("delete", name); err != nil {
 		return err
 	}
-	return f.Place.Delete(ctx, name)
+	return f.Location.Delete(ctx, name)
 }
 
-// failing returns a place in which one operation fails for all backups, or for those named.
-func failing(place Place, failed string, names ...string) Place {
-	return faulty{place, func(op, name string) error {
-		if op == failed && name != markName && (names == nil || slices.Contains(names, name)) {
+// newFailingLocation returns a place in which one operation fails for all backups, or for those named.
+func newFailingLocation(location Location, failOp string, names ...string) Location {
+	return faultyLocation{location, func(op, name string) error {
+		if op == failOp && name != ownerFileName && (names == nil || slices.Contains(names, name)) {
 			return errors.New("injected fault")
 		}
 		return nil
 	}}
 }
 
-func TestKeeper_deletesAllItCan(t *testing.T) {
-	w := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+func TestScheduler_continuesPruningAfterErrors(t *testing.T) {
+	w := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	w.Retention.Hours = 100
 	w.runHours(t, 5)
 	old := w.files(t)
-	w.Retention.Hours, w.Place = 0, failing(w.Place, "delete", old[1], old[3])
+	w.Retention.Hours, w.Location = 0, newFailingLocation(w.Location, "delete", old[1], old[3])
 	w.now = w.now.Add(time.Hour)
 	err := w.Run(t.Context())
 	if err == nil || !strings.Contains(err.Error(), old[1]) || !strings.Contains(err.Error(), old[3]) {
 		t.Errorf("the error does not name both backups: %v", err)
 	}
-	if got, want := w.files(t), []string{old[1], old[3], nameOf("eu", w.now)}; !slices.Equal(got, want) {
+	if got, want := w.files(t), []string{old[1], old[3], backupFileName("eu", w.now)}; !slices.Equal(got, want) {
 		t.Errorf("left %q, want %q", got, want)
 	}
 }
 
 // Backups on request can keep the schedule from ever being due. They must expire anyway.
-func TestKeeper_prunesAfterBackupsOnRequest(t *testing.T) {
-	w := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+func TestScheduler_prunesAfterManualBackups(t *testing.T) {
+	w := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	for range 8 {
 		w.now = w.now.Add(time.Hour)
 		if _, err := w.Add(t.Context(), w.now, w.Take); err != nil {

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// Label is what the first line of a backup says about its ledger.
-type Label struct {
+// Header is what the first line of a backup says about its ledger.
+type Header struct {
 	Region  string
 	Cluster string
 	Seq     uint64
@@ -29,8 +29,8 @@ type Lineage struct {
 	Seq      uint64    // of a confirmed view, so no existing backup of this ledger has a higher one, unless it was restored
 }
 
-// LineageOf returns the lineage of the ledger as a node has it.
-func LineageOf(ctx context.Context, viewer state.Viewer) (Lineage, error) {
+// ReadLineage returns the lineage of the ledger as a node has it.
+func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	view, err := viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return Lineage{}, err
@@ -56,76 +56,76 @@ func LineageOf(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	return l, nil
 }
 
-// EarlierError reports that the location has backups of an earlier ledger of this cluster.
-type EarlierError struct {
-	Place  string
-	Newest Backup
+// EarlierRegionError reports that the location has backups of an earlier ledger of this cluster.
+type EarlierRegionError struct {
+	Location string
+	Newest   Backup
 }
 
-func (e *EarlierError) Error() string {
+func (e *EarlierRegionError) Error() string {
 	return fmt.Sprintf("%s has backups of an earlier region with this cluster id, the newest is %s. "+
 		"If no node has that region's data left, stop a node and run: domicile restore --config FILE --from latest (see docs/backup.md). "+
-		"To go on without its data, and keep its backups: domicile backup start-over --config FILE", e.Place, e.Newest.Name)
+		"To go on without its data, and keep its backups: domicile backup start-over --config FILE", e.Location, e.Newest.Name)
 }
 
-// label reads the first line of a backup.
-func (s *Store) label(ctx context.Context, name string) (Label, error) {
-	file, err := s.Place.Open(ctx, name)
+// readHeader reads the first line of a backup.
+func (s *Store) readHeader(ctx context.Context, name string) (Header, error) {
+	file, err := s.Location.Open(ctx, name)
 	if err != nil {
-		return Label{}, fmt.Errorf("read %s: %w", name, err)
+		return Header{}, fmt.Errorf("read %s: %w", name, err)
 	}
 	defer file.Close()
-	l, err := s.LabelOf(file)
+	header, err := s.ReadHeader(file)
 	if err != nil {
-		return Label{}, fmt.Errorf("read %s: %w", name, err)
+		return Header{}, fmt.Errorf("read %s: %w", name, err)
 	}
-	return l, nil
+	return header, nil
 }
 
-// damaged reports whether an error of label means that the file is no backup, and not that it could not be read.
-func damaged(err error) bool { return errors.Is(err, seal.ErrNotAuthentic) }
+// isDamaged reports whether an error of label means that the file is no backup, and not that it could not be read.
+func isDamaged(err error) bool { return errors.Is(err, seal.ErrNotAuthentic) }
 
-func (s *Store) ofCluster(l Label) bool {
-	return l.Region == s.Identity.Region && l.Cluster == s.Identity.Cluster
+func (s *Store) belongsToCluster(header Header) bool {
+	return header.Region == s.Identity.Region && header.Cluster == s.Identity.Cluster
 }
 
-func (s *Store) ofLedger(l Label, lineage Lineage) bool {
-	return s.ofCluster(l) && l.Founded.Equal(lineage.Founded) && !lineage.precedes(l)
+func (s *Store) belongsToLedger(header Header, lineage Lineage) bool {
+	return s.belongsToCluster(header) && header.Founded.Equal(lineage.Founded) && !lineage.isBehind(header)
 }
 
-// precedes reports whether a backup has more changes than a ledger without a founding time. Only that shows that such a ledger was
+// isBehind reports whether a backup has more changes than a ledger without a founding time. Only that shows that such a ledger was
 // bootstrapped empty, by an earlier release.
-func (l Lineage) precedes(backup Label) bool {
+func (l Lineage) isBehind(backup Header) bool {
 	return l.Founded.IsZero() && !l.Restored && backup.Seq > l.Seq
 }
 
-// admit returns an error unless the ledger may write to the location. The error is an *EarlierError if the location has a backup of
+// checkMayWrite returns an error unless the ledger may write to the location. The error is an *EarlierRegionError if the location has a backup of
 // another ledger without a keep file, and none of this ledger.
-func (s *Store) admit(ctx context.Context) (contents, Lineage, error) {
-	if err := claim(ctx, s.Place, s.Identity); err != nil {
-		return contents{}, Lineage{}, err
+func (s *Store) checkMayWrite(ctx context.Context) (listing, Lineage, error) {
+	if err := claimLocation(ctx, s.Location, s.Identity); err != nil {
+		return listing{}, Lineage{}, err
 	}
-	c, err := s.contents(ctx)
+	c, err := s.listFiles(ctx)
 	if err != nil || s.Lineage == nil {
 		return c, Lineage{}, err
 	}
 	lineage, err := s.Lineage(ctx)
-	if err != nil || lineage.Restored || len(c.unkept()) == 0 {
+	if err != nil || lineage.Restored || len(c.withoutKeepFile()) == 0 {
 		return c, lineage, err
 	}
 	upgraded := lineage.Founded.IsZero() // Such a ledger is stopped only by proof that it is empty.
-	var earlier, unread error
+	var earlierErr, readErr error
 	for _, b := range c.backups {
-		l, err := s.label(ctx, b.Name)
+		header, err := s.readHeader(ctx, b.Name)
 		switch {
-		case damaged(err), err != nil && (upgraded || c.kept(b)):
+		case isDamaged(err), err != nil && (upgraded || c.hasKeepFile(b)):
 		case err != nil:
-			unread = err // It may be of either ledger.
-		case s.ofLedger(l, lineage):
+			readErr = err // It may be of either ledger.
+		case s.belongsToLedger(header, lineage):
 			return c, lineage, nil
-		case earlier == nil && s.ofCluster(l) && !c.kept(b) && (!upgraded || lineage.precedes(l)):
-			earlier = &EarlierError{s.Place.String(), b}
+		case earlierErr == nil && s.belongsToCluster(header) && !c.hasKeepFile(b) && (!upgraded || lineage.isBehind(header)):
+			earlierErr = &EarlierRegionError{s.Location.String(), b}
 		}
 	}
-	return c, lineage, cmp.Or(earlier, unread)
+	return c, lineage, cmp.Or(earlierErr, readErr)
 }

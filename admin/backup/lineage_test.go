@@ -22,38 +22,38 @@ import (
 	"domicile/fsm/state"
 )
 
-// lostRegion returns a region that has left three backups in a directory.
-func lostRegion(t *testing.T) (lost *world, backups []string) {
+// newLostRegion returns a region that has left three backups in a directory.
+func newLostRegion(t *testing.T) (lost *fixture, backups []string) {
 	t.Helper()
-	lost = newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+	lost = newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.seq = 1000
 	lost.runHours(t, 3)
 	return lost, lost.files(t)
 }
 
-// successor returns an empty region that is bootstrapped a day later, when all of w's backups have expired.
-func (w *world) successor() *world {
-	next := newWorld(w.Place)
+// newSuccessor returns an empty region that is bootstrapped a day later, when all of w's backups have expired.
+func (w *fixture) newSuccessor() *fixture {
+	next := newFixture(w.Location)
 	next.now = w.now.Add(day)
 	next.lineage, next.since = Lineage{Founded: next.now}, next.now
 	return next
 }
 
 // nextLeader returns a node of the same region that has nothing but the ledger.
-func (w *world) nextLeader() *world {
-	next := newWorld(w.Place)
+func (w *fixture) nextLeader() *fixture {
+	next := newFixture(w.Location)
 	next.now, next.lineage, next.seq = w.now, w.lineage, w.seq
 	return next
 }
 
-func (w *world) startOver(t *testing.T) {
+func (w *fixture) startOver(t *testing.T) {
 	t.Helper()
 	if _, err := w.StartOver(t.Context(), func([]Backup) error { return nil }, func(int) {}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (w *world) wantFiles(t *testing.T, names []string) {
+func (w *fixture) wantFiles(t *testing.T, names []string) {
 	t.Helper()
 	files := w.files(t)
 	for _, name := range names {
@@ -64,18 +64,18 @@ func (w *world) wantFiles(t *testing.T, names []string) {
 }
 
 // wantBlocked checks the metric that the alert uses.
-func (w *world) wantBlocked(t *testing.T, want Block) {
+func (w *fixture) wantBlocked(t *testing.T, want BlockReason) {
 	t.Helper()
 	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(w.Keeper)
+	registry.MustRegister(w.Scheduler)
 	families, err := registry.Gather()
 	if err != nil || families[0].GetName() != "domicile_backup_blocked" {
 		t.Fatal(families, err)
 	}
-	var got Block
+	var got BlockReason
 	for _, metric := range families[0].GetMetric() {
 		if metric.GetGauge().GetValue() == 1 {
-			got += Block(metric.GetLabel()[0].GetValue())
+			got += BlockReason(metric.GetLabel()[0].GetValue())
 		}
 	}
 	if got != want {
@@ -83,57 +83,57 @@ func (w *world) wantBlocked(t *testing.T, want Block) {
 	}
 }
 
-func wantEarlier(t *testing.T, err error, newest string) {
+func wantEarlierRegionError(t *testing.T, err error, newest string) {
 	t.Helper()
-	if earlier, ok := errors.AsType[*EarlierError](err); !ok || earlier.Newest.Name != newest {
+	if earlier, ok := errors.AsType[*EarlierRegionError](err); !ok || earlier.Newest.Name != newest {
 		t.Errorf("got %v, want an objection that names %s", err, newest)
 	}
 }
 
-func TestKeeper_emptySuccessorWritesNothing(t *testing.T) {
-	lost, backups := lostRegion(t)
-	empty := lost.successor()
+func TestScheduler_emptySuccessorWritesNothing(t *testing.T) {
+	lost, backups := newLostRegion(t)
+	empty := lost.newSuccessor()
 	for _, op := range []string{"list", "open"} {
-		empty.Place = failing(lost.Place, op)
+		empty.Location = newFailingLocation(lost.Location, op)
 		if err := empty.Run(t.Context()); err == nil {
 			t.Errorf("the check passed although %s fails", op)
 		}
-		empty.wantBlocked(t, Unchecked)
+		empty.wantBlocked(t, ReasonUnchecked)
 	}
-	empty.Place = lost.Place
-	behind := empty.nextLeader()
-	behind.now = start.Add(-day)
-	for _, w := range []*world{empty, empty.nextLeader(), behind} {
-		wantEarlier(t, w.Run(t.Context()), backups[2])
+	empty.Location = lost.Location
+	slowClock := empty.nextLeader()
+	slowClock.now = start.Add(-day)
+	for _, w := range []*fixture{empty, empty.nextLeader(), slowClock} {
+		wantEarlierRegionError(t, w.Run(t.Context()), backups[2])
 		_, err := w.Add(t.Context(), w.now, w.Take)
-		wantEarlier(t, err, backups[2])
-		w.wantBlocked(t, EarlierBackups)
-		if files := w.files(t); w.taken > 0 || w.proven.Load() != 0 || !slices.Equal(files, backups) {
-			t.Errorf("took %d backups, proved %d, and left %q", w.taken, w.proven.Load(), files)
+		wantEarlierRegionError(t, err, backups[2])
+		w.wantBlocked(t, ReasonEarlierBackups)
+		if files := w.files(t); w.taken > 0 || w.lastVerified.Load() != 0 || !slices.Equal(files, backups) {
+			t.Errorf("took %d backups, proved %d, and left %q", w.taken, w.lastVerified.Load(), files)
 		}
 	}
-	empty.Leads = func() bool { return false }
+	empty.IsLeader = func() bool { return false }
 	empty.wantBlocked(t, "")
 }
 
 // An empty directory, such as a mount point without its mount, does not lift the protection of the real one.
-func TestKeeper_checksEachLocation(t *testing.T) {
-	lost, backups := lostRegion(t)
-	empty := lost.successor()
-	empty.Place = Directory{Path: t.TempDir(), AnyDisk: true}
+func TestScheduler_checksEachLocation(t *testing.T) {
+	lost, backups := newLostRegion(t)
+	empty := lost.newSuccessor()
+	empty.Location = Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	empty.runHours(t, 1)
-	empty.Place = lost.Place
-	wantEarlier(t, empty.Run(t.Context()), backups[2])
+	empty.Location = lost.Location
+	wantEarlierRegionError(t, empty.Run(t.Context()), backups[2])
 }
 
-func TestKeeper_hangingCheckIsReported(t *testing.T) {
+func TestScheduler_reportsHangingCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		w := newWorld(faulty{Directory{Path: t.TempDir(), AnyDisk: true}, func(string, string) error { <-release; return nil }})
+		w := newFixture(faultyLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}, func(string, string) error { <-release; return nil }})
 		done := make(chan error)
 		go func() { done <- w.Run(t.Context()) }()
 		time.Sleep(2 * QuickTimeout)
-		w.wantBlocked(t, Unchecked)
+		w.wantBlocked(t, ReasonUnchecked)
 		close(release)
 		if err := <-done; err != nil {
 			t.Error(err)
@@ -143,10 +143,10 @@ func TestKeeper_hangingCheckIsReported(t *testing.T) {
 }
 
 func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
-	first, firstBackups := lostRegion(t)
-	second := first.successor()
-	refusal := errors.New("no")
-	if _, err := second.StartOver(t.Context(), func([]Backup) error { return refusal }, nil); err != refusal || !slices.Equal(second.files(t), firstBackups) {
+	first, firstBackups := newLostRegion(t)
+	second := first.newSuccessor()
+	errDeclined := errors.New("no")
+	if _, err := second.StartOver(t.Context(), func([]Backup) error { return errDeclined }, nil); err != errDeclined || !slices.Equal(second.files(t), firstBackups) {
 		t.Fatalf("without consent: %v, %q", err, second.files(t))
 	}
 	second.startOver(t)
@@ -161,12 +161,12 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 	}
 	secondBackups := []string{all[2].Name, all[1].Name, all[0].Name}
 
-	third := second.successor()
-	wantEarlier(t, (&BootstrapGuard{Store: third.Store}).Check(t.Context()), all[0].Name)
-	wantEarlier(t, third.Run(t.Context()), all[0].Name)
+	third := second.newSuccessor()
+	wantEarlierRegionError(t, (&BootstrapGuard{Store: third.Store}).Check(t.Context()), all[0].Name)
+	wantEarlierRegionError(t, third.Run(t.Context()), all[0].Name)
 
 	// Each region is restored in turn. Neither deletes the first one's backups, nor the other's.
-	for _, restored := range []*world{first.nextLeader(), second.nextLeader()} {
+	for _, restored := range []*fixture{first.nextLeader(), second.nextLeader()} {
 		restored.now, restored.lineage.Restored = third.now, true
 		restored.runHours(t, 5)
 		third.now = restored.now.Add(day)
@@ -181,19 +181,19 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 }
 
 // The backup after start-over is what uses the override up, so it must not wait for the schedule, or inherit a keep file.
-func TestStartOver_nextBackupFollowsAtOnce(t *testing.T) {
-	w, _ := lostRegion(t)
+func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
+	w, _ := newLostRegion(t)
 	w.startOver(t)
-	if err := w.Place.Delete(t.Context(), nameOf("eu", w.now)); err != nil {
+	if err := w.Location.Delete(t.Context(), backupFileName("eu", w.now)); err != nil {
 		t.Fatal(err)
 	}
 	w.run(t)
-	wantEarlier(t, (&BootstrapGuard{Store: w.Store}).Check(t.Context()), nameOf("eu", w.now.Add(time.Second)))
+	wantEarlierRegionError(t, (&BootstrapGuard{Store: w.Store}).Check(t.Context()), backupFileName("eu", w.now.Add(time.Second)))
 }
 
-func TestKeeper_restoredAndUpgradedRegionsAreExempt(t *testing.T) {
+func TestScheduler_doesNotBlockRestoredOrUpgradedRegions(t *testing.T) {
 	for name, lineage := range map[string]Lineage{"upgraded": {}, "restored": {Founded: start.Add(-day), Restored: true}} {
-		lost, backups := lostRegion(t)
+		lost, backups := newLostRegion(t)
 		w := lost.nextLeader()
 		w.lineage = lineage
 		w.run(t) // The other region's backup is fresh, and must not count.
@@ -207,14 +207,14 @@ func TestKeeper_restoredAndUpgradedRegionsAreExempt(t *testing.T) {
 }
 
 // The region was bootstrapped empty while a node ran an earlier release, so neither ledger has a founding time.
-func TestKeeper_ledgerBehindTheBackupsDeletesNone(t *testing.T) {
-	lost := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+func TestScheduler_keepsBackupsThatAreAheadOfLedger(t *testing.T) {
+	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 1000
 	lost.runHours(t, 3)
 	backups := lost.files(t)
-	empty := lost.successor()
+	empty := lost.newSuccessor()
 	empty.lineage = Lineage{}
-	wantEarlier(t, empty.Run(t.Context()), backups[2])
+	wantEarlierRegionError(t, empty.Run(t.Context()), backups[2])
 
 	// The earlier release has already taken a backup of the empty region.
 	lineage := empty.Store.Lineage
@@ -228,22 +228,22 @@ func TestKeeper_ledgerBehindTheBackupsDeletesNone(t *testing.T) {
 }
 
 // An earlier release bootstrapped the empty ledger, which has more changes than the lost one by the time it is upgraded.
-func TestKeeper_keepsBackupsThatAreOlderThanAnUpgradedLedger(t *testing.T) {
-	lost := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+func TestScheduler_keepsBackupsOlderThanUpgradedLedger(t *testing.T) {
+	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 40
 	lost.runHours(t, 3)
 	backups := lost.files(t)
-	empty := lost.successor()
+	empty := lost.newSuccessor()
 	empty.lineage, empty.seq = Lineage{}, 50
 	empty.runHours(t, 5)
 	empty.wantFiles(t, backups)
 }
 
-func TestKeeper_deletesExpiredBackupsThatAreArchived(t *testing.T) {
-	w, backups := lostRegion(t)
-	w.Place = faulty{w.Place, func(op, name string) error {
+func TestScheduler_deletesExpiredArchivedBackups(t *testing.T) {
+	w, backups := newLostRegion(t)
+	w.Location = faultyLocation{w.Location, func(op, name string) error {
 		if op == "open" && name == backups[0] {
-			return explain(minio.ErrorResponse{Code: "InvalidObjectState"})
+			return translateS3Error(minio.ErrorResponse{Code: "InvalidObjectState"})
 		}
 		return nil
 	}}
@@ -256,11 +256,11 @@ func TestKeeper_deletesExpiredBackupsThatAreArchived(t *testing.T) {
 	}
 }
 
-func TestKeeper_keepsArchivedBackupsThatAreOlderThanTheLedger(t *testing.T) {
-	lost, backups := lostRegion(t)
-	empty := lost.successor()
+func TestScheduler_keepsArchivedBackupsOlderThanLedger(t *testing.T) {
+	lost, backups := newLostRegion(t)
+	empty := lost.newSuccessor()
 	empty.lineage = Lineage{} // An earlier release bootstrapped it.
-	empty.Place = faulty{lost.Place, func(op, name string) error {
+	empty.Location = faultyLocation{lost.Location, func(op, name string) error {
 		if op == "open" && slices.Contains(backups, name) {
 			return errArchived
 		}
@@ -270,8 +270,8 @@ func TestKeeper_keepsArchivedBackupsThatAreOlderThanTheLedger(t *testing.T) {
 	empty.wantFiles(t, backups)
 }
 
-func TestKeeper_otherLedgersTakeNoRetentionSlot(t *testing.T) {
-	own, backups := lostRegion(t)
+func TestScheduler_retentionIgnoresOtherLedgers(t *testing.T) {
+	own, backups := newLostRegion(t)
 	other := own.nextLeader()
 	other.lineage = Lineage{Founded: start.Add(time.Minute), Restored: true}
 	other.runHours(t, 1)
@@ -280,11 +280,11 @@ func TestKeeper_otherLedgersTakeNoRetentionSlot(t *testing.T) {
 	own.wantFiles(t, backups[2:])
 }
 
-func TestKeeper_keepsFilesOfOperators(t *testing.T) {
-	w, backups := lostRegion(t)
+func TestScheduler_keepsUnrelatedFiles(t *testing.T) {
+	w, backups := newLostRegion(t)
 	files := []string{backups[0] + ".bak", backups[0] + ".sha256", backups[0] + ".keep"}
 	for _, name := range files {
-		if err := writeFile(t.Context(), w.Place, name, nil); err != nil {
+		if err := writeFile(t.Context(), w.Location, name, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -294,19 +294,19 @@ func TestKeeper_keepsFilesOfOperators(t *testing.T) {
 
 func TestStore_repeatedBackupsAreNotDatedInTheFuture(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+		w := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 		for range 5 {
-			if made, err := w.Add(t.Context(), time.Now(), w.Take); err != nil || made.At.After(time.Now()) {
-				t.Fatalf("made %v at %s: %v", made, time.Now(), err)
+			if b, err := w.Add(t.Context(), time.Now(), w.Take); err != nil || b.At.After(time.Now()) {
+				t.Fatalf("made %v at %s: %v", b, time.Now(), err)
 			}
 		}
 	})
 }
 
-func TestStore_keepsABackupThatWasReplacedWhileItWasRead(t *testing.T) {
-	w, failed := newWorld(nil), false
-	w.Place = faulty{Directory{Path: t.TempDir(), AnyDisk: true}, func(op, name string) error {
-		if op == "open" && name != markName && !failed {
+func TestStore_keepsBackupReplacedDuringVerification(t *testing.T) {
+	w, failed := newFixture(nil), false
+	w.Location = faultyLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}, func(op, name string) error {
+		if op == "open" && name != ownerFileName && !failed {
 			failed = true
 			return errors.New("the object has changed")
 		}
@@ -317,35 +317,35 @@ func TestStore_keepsABackupThatWasReplacedWhileItWasRead(t *testing.T) {
 	}
 }
 
-func TestBootstrapGuard_ignoresALocationOfAnotherCluster(t *testing.T) {
-	lost, backups := lostRegion(t)
-	other := lost.successor()
-	other.Identity.Cluster, other.Place = "c2", failing(lost.Place, "open", backups[2])
+func TestBootstrapGuard_ignoresLocationOfAnotherCluster(t *testing.T) {
+	lost, backups := newLostRegion(t)
+	other := lost.newSuccessor()
+	other.Identity.Cluster, other.Location = "c2", newFailingLocation(lost.Location, "open", backups[2])
 	if err := (&BootstrapGuard{Store: other.Store}).Check(t.Context()); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestBootstrapGuard(t *testing.T) {
-	lost, backups := lostRegion(t)
-	w := lost.successor()
+func TestBootstrapGuard_blocksWhileBackupsExist(t *testing.T) {
+	lost, backups := newLostRegion(t)
+	w := lost.newSuccessor()
 	guard := &BootstrapGuard{Store: w.Store, Logger: w.Logger}
-	w.Place = failing(lost.Place, "list")
+	w.Location = newFailingLocation(lost.Location, "list")
 	if err := guard.Check(t.Context()); err != nil || !strings.Contains(w.log.String(), "injected fault") {
 		t.Errorf("an unreadable location: %v; log: %s", err, &w.log)
 	}
 	// Listing the backups is enough, and a later outage does not make the node forget them.
-	for _, place := range []Place{failing(lost.Place, "open"), lost.Place, failing(lost.Place, "list")} {
-		w.Place = place
-		wantEarlier(t, guard.Check(t.Context()), backups[2])
+	for _, location := range []Location{newFailingLocation(lost.Location, "open"), lost.Location, newFailingLocation(lost.Location, "list")} {
+		w.Location = location
+		wantEarlierRegionError(t, guard.Check(t.Context()), backups[2])
 	}
-	w.Place = lost.Place
-	if err := os.Remove(filepath.Join(lost.Place.String(), markName)); err != nil {
+	w.Location = lost.Location
+	if err := os.Remove(filepath.Join(lost.Location.String(), ownerFileName)); err != nil {
 		t.Fatal(err)
 	}
-	wantEarlier(t, guard.Check(t.Context()), backups[2])
+	wantEarlierRegionError(t, guard.Check(t.Context()), backups[2])
 
-	other := lost.successor()
+	other := lost.newSuccessor()
 	other.Identity.Cluster = "c2"
 	if err := (&BootstrapGuard{Store: other.Store}).Check(t.Context()); err != nil {
 		t.Errorf("the backups of another cluster: %v", err)
@@ -360,7 +360,7 @@ func TestStore_hangingLocationFailsWithinTheTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		defer close(release)
-		w := newWorld(faulty{Directory{}, func(string, string) error { <-release; return os.ErrClosed }})
+		w := newFixture(faultyLocation{Directory{}, func(string, string) error { <-release; return os.ErrClosed }})
 		if err := w.Check(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("Check: %v", err)
 		}
@@ -375,17 +375,17 @@ func TestStore_hangingLocationFailsWithinTheTimeout(t *testing.T) {
 	})
 }
 
-func TestLineageOf(t *testing.T) {
-	home := state.Identity{Region: "eu", Cluster: "c1"}
-	ledger := fsmtest.New(t, home, command.FirstLevel)
-	if _, err := LineageOf(t.Context(), ledger); directory.KindOf(err) != directory.KindUnavailable {
+func TestReadLineage(t *testing.T) {
+	identity := state.Identity{Region: "eu", Cluster: "c1"}
+	ledger := fsmtest.New(t, identity, command.FirstLevel)
+	if _, err := ReadLineage(t.Context(), ledger); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("a ledger at level 1: %v", err)
 	}
-	if l, err := LineageOf(t.Context(), fsmtest.New(t, home, command.EighthLevel)); err != nil || !l.Founded.IsZero() || l.Restored || l.Seq == 0 {
+	if l, err := ReadLineage(t.Context(), fsmtest.New(t, identity, command.EighthLevel)); err != nil || !l.Founded.IsZero() || l.Restored || l.Seq == 0 {
 		t.Errorf("an earlier release's ledger: %+v, %v", l, err)
 	}
-	ledger.Must("", &command.RaiseLevel{Level: command.MaxLevel})
-	if l, err := LineageOf(t.Context(), ledger); err != nil || l.Founded.IsZero() || l.Restored {
+	ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	if l, err := ReadLineage(t.Context(), ledger); err != nil || l.Founded.IsZero() || l.Restored {
 		t.Errorf("a new ledger: %+v, %v", l, err)
 	}
 
@@ -397,18 +397,18 @@ func TestLineageOf(t *testing.T) {
 	if err := errors.Join(view.WithQuiet(1).Snapshot(&snapshot), ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
 		t.Fatal(err)
 	}
-	ledger.Must("", &command.EndQuiet{})
-	if l, err := LineageOf(t.Context(), ledger); err != nil || !l.Founded.Equal(view.Founded().UTC()) || !l.Restored {
+	ledger.MustApply("", &command.EndQuiet{})
+	if l, err := ReadLineage(t.Context(), ledger); err != nil || !l.Founded.Equal(view.Founded().UTC()) || !l.Restored {
 		t.Errorf("a restored ledger: %+v, %v", l, err)
 	}
 }
 
-func TestLineageOf_upgradedLedgerBeginsWithItsOldestNode(t *testing.T) {
+func TestReadLineage_upgradedLedgerStartsWhenOldestNodeJoined(t *testing.T) {
 	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "c1"}, command.EighthLevel)
-	ledger.Must("", &command.NoteNodes{Names: []string{"eu-2"}})
-	ledger.Must("", &command.NoteNodes{Names: []string{"eu-1"}})
+	ledger.MustApply("", &command.NoteNodes{Names: []string{"eu-2"}})
+	ledger.MustApply("", &command.NoteNodes{Names: []string{"eu-1"}})
 	oldest, _ := ledger.FSM.View().KnownNode("eu-2")
-	if l, err := LineageOf(t.Context(), ledger); err != nil || !l.Since.Equal(oldest.Joined.UTC()) || oldest.Joined == ledger.FSM.View().At() {
+	if l, err := ReadLineage(t.Context(), ledger); err != nil || !l.Since.Equal(oldest.Joined.UTC()) || oldest.Joined == ledger.FSM.View().At() {
 		t.Errorf("%+v, %v; want it to begin at %s", l, err, oldest.Joined.UTC())
 	}
 }

@@ -3,7 +3,7 @@ package backup
 import "github.com/prometheus/client_golang/prometheus"
 
 var (
-	provenDesc = prometheus.NewDesc("domicile_backup_proven_timestamp_seconds",
+	verifiedDesc = prometheus.NewDesc("domicile_backup_proven_timestamp_seconds",
 		"When the newest backup by schedule was taken that this node, leading, has read back whole; 0: none.", nil, nil)
 	blockedDesc = prometheus.NewDesc("domicile_backup_blocked",
 		"1 on a leader that neither takes nor deletes backups, because it cannot check the location (unchecked) "+
@@ -11,16 +11,16 @@ var (
 )
 
 // Describe implements prometheus.Collector.
-func (k *Keeper) Describe(descs chan<- *prometheus.Desc) {
-	descs <- provenDesc
+func (k *Scheduler) Describe(descs chan<- *prometheus.Desc) {
+	descs <- verifiedDesc
 	descs <- blockedDesc
 }
 
 // Collect implements prometheus.Collector.
-func (k *Keeper) Collect(metrics chan<- prometheus.Metric) {
-	metrics <- prometheus.MustNewConstMetric(provenDesc, prometheus.GaugeValue, float64(k.proven.Load()))
-	blocked := k.Blocked()
-	for _, reason := range []Block{Unchecked, EarlierBackups} {
+func (k *Scheduler) Collect(metrics chan<- prometheus.Metric) {
+	metrics <- prometheus.MustNewConstMetric(verifiedDesc, prometheus.GaugeValue, float64(k.lastVerified.Load()))
+	blocked := k.BlockReason()
+	for _, reason := range []BlockReason{ReasonUnchecked, ReasonEarlierBackups} {
 		value := 0.0
 		if reason == blocked {
 			value = 1

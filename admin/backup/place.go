@@ -11,8 +11,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// Place is where backups are kept. A missing file is fs.ErrNotExist.
-type Place interface {
+// Location is where backups are kept. A missing file is fs.ErrNotExist.
+type Location interface {
 	// List returns the names of the files.
 	List(ctx context.Context) ([]string, error)
 	// Create begins a file, which appears once it is closed without an error.
@@ -29,72 +29,72 @@ type File interface {
 	Abort() // discards the file; does nothing after Close
 }
 
-// markName is the file that names the region and cluster that own a place.
-const markName = "domicile-backups.json"
+// ownerFileName is the file that names the region and cluster that own a place.
+const ownerFileName = "domicile-backups.json"
 
-// mark is the content of that file.
-type mark struct {
+// locationOwner is the content of that file.
+type locationOwner struct {
 	Region  string `json:"region"`
 	Cluster string `json:"cluster"`
 }
 
-// maxMark is how much of the file is read.
-const maxMark = 4 << 10
+// maxOwnerFileSize is how much of the file is read.
+const maxOwnerFileSize = 4 << 10
 
-// claim makes sure that a place is for the backups of this region and cluster, and marks a new one.
-func claim(ctx context.Context, place Place, identity seal.Identity) error {
-	err := compareMark(ctx, place, identity)
+// claimLocation makes sure that a place is for the backups of this region and cluster, and marks a new one.
+func claimLocation(ctx context.Context, location Location, identity seal.Identity) error {
+	err := compareOwner(ctx, location, identity)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	text, err := json.Marshal(mark{identity.Region, identity.Cluster})
+	text, err := json.Marshal(locationOwner{identity.Region, identity.Cluster})
 	if err != nil {
 		return err
 	}
-	if err := writeFile(ctx, place, markName, append(text, '\n')); err != nil {
-		return fmt.Errorf("mark %s: %w", place, err)
+	if err := writeFile(ctx, location, ownerFileName, append(text, '\n')); err != nil {
+		return fmt.Errorf("mark %s: %w", location, err)
 	}
-	return compareMark(ctx, place, identity) // Another region may have been faster.
+	return compareOwner(ctx, location, identity) // Another region may have been faster.
 }
 
 // checkOwner is claim without writing: a place without a mark passes.
-func checkOwner(ctx context.Context, place Place, identity seal.Identity) error {
-	if err := compareMark(ctx, place, identity); !errors.Is(err, fs.ErrNotExist) {
+func checkOwner(ctx context.Context, location Location, identity seal.Identity) error {
+	if err := compareOwner(ctx, location, identity); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
-func compareMark(ctx context.Context, place Place, identity seal.Identity) error {
-	found, err := readMark(ctx, place)
+func compareOwner(ctx context.Context, location Location, identity seal.Identity) error {
+	found, err := readOwner(ctx, location)
 	if err != nil {
-		return fmt.Errorf("read whose backups are in %s: %w", place, err)
+		return fmt.Errorf("read whose backups are in %s: %w", location, err)
 	}
-	if ours := (mark{identity.Region, identity.Cluster}); found != ours {
+	if want := (locationOwner{identity.Region, identity.Cluster}); found != want {
 		return fmt.Errorf("%s has the backups of region %q cluster %s: give region %q cluster %s a place of its own",
-			place, found.Region, found.Cluster, ours.Region, ours.Cluster)
+			location, found.Region, found.Cluster, want.Region, want.Cluster)
 	}
 	return nil
 }
 
-func readMark(ctx context.Context, place Place) (m mark, err error) {
-	f, err := place.Open(ctx, markName)
+func readOwner(ctx context.Context, location Location) (owner locationOwner, err error) {
+	f, err := location.Open(ctx, ownerFileName)
 	if err != nil {
-		return mark{}, err
+		return locationOwner{}, err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxMark))
+	text, err := io.ReadAll(io.LimitReader(f, maxOwnerFileSize))
 	if err != nil {
-		return mark{}, err
+		return locationOwner{}, err
 	}
-	if err := json.Unmarshal(text, &m); err != nil {
-		return mark{}, fmt.Errorf("%s is damaged: %w", markName, err)
+	if err := json.Unmarshal(text, &owner); err != nil {
+		return locationOwner{}, fmt.Errorf("%s is damaged: %w", ownerFileName, err)
 	}
-	return m, nil
+	return owner, nil
 }
 
-func writeFile(ctx context.Context, place Place, name string, content []byte) error {
-	f, err := place.Create(ctx, name)
+func writeFile(ctx context.Context, location Location, name string, content []byte) error {
+	f, err := location.Create(ctx, name)
 	if err != nil {
 		return err
 	}

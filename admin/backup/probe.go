@@ -11,16 +11,16 @@ import (
 
 // Check returns an error if backups would fail, as far as that shows without writing.
 func (s *Store) Check(ctx context.Context) error {
-	return s.within(ctx, QuickTimeout, func(ctx context.Context) error {
-		if _, err := s.contents(ctx); err != nil {
+	return s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) error {
+		if _, err := s.listFiles(ctx); err != nil {
 			return err
 		}
-		if d, ok := s.Place.(Directory); ok {
-			if err := d.writable(); err != nil {
+		if d, ok := s.Location.(Directory); ok {
+			if err := d.checkWritable(); err != nil {
 				return err
 			}
 		}
-		return checkOwner(ctx, s.Place, s.Identity)
+		return checkOwner(ctx, s.Location, s.Identity)
 	})
 }
 
@@ -30,23 +30,23 @@ func (s *Store) Probe(ctx context.Context) error {
 		return err
 	}
 	name := "domicile-probe-" + seal.NewID()
-	return s.within(ctx, writeTimeout, func(ctx context.Context) error {
-		if err := writeFile(ctx, s.Place, name, []byte(name)); err != nil {
-			return fmt.Errorf("write %s in %s: %w", name, s.Place, err)
+	return s.withTimeout(ctx, writeTimeout, func(ctx context.Context) error {
+		if err := writeFile(ctx, s.Location, name, []byte(name)); err != nil {
+			return fmt.Errorf("write %s in %s: %w", name, s.Location, err)
 		}
 		var errs []error
 		if err := s.readProbe(ctx, name); err != nil {
-			errs = append(errs, fmt.Errorf("read %s in %s: %w", name, s.Place, err))
+			errs = append(errs, fmt.Errorf("read %s in %s: %w", name, s.Location, err))
 		}
-		if err := s.Place.Delete(ctx, name); err != nil {
-			errs = append(errs, fmt.Errorf("delete %s in %s: %w", name, s.Place, err))
+		if err := s.Location.Delete(ctx, name); err != nil {
+			errs = append(errs, fmt.Errorf("delete %s in %s: %w", name, s.Location, err))
 		}
 		return errors.Join(errs...)
 	})
 }
 
 func (s *Store) readProbe(ctx context.Context, name string) error {
-	file, err := s.Place.Open(ctx, name)
+	file, err := s.Location.Open(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -58,23 +58,23 @@ func (s *Store) readProbe(ctx context.Context, name string) error {
 	return err
 }
 
-// OnDataVolume reports whether the location is a directory on the volume of the node's data. It reports false if it cannot tell.
-func (s *Store) OnDataVolume(ctx context.Context) bool {
-	d, ok := s.Place.(Directory)
+// IsOnDataVolume reports whether the location is a directory on the volume of the node's data. It reports false if it cannot tell.
+func (s *Store) IsOnDataVolume(ctx context.Context) bool {
+	d, ok := s.Location.(Directory)
 	var same bool
-	return ok && s.within(ctx, QuickTimeout, func(context.Context) error {
-		same = d.onDataVolume()
+	return ok && s.withTimeout(ctx, QuickTimeout, func(context.Context) error {
+		same = d.isOnDataVolume()
 		return nil
 	}) == nil && same
 }
 
-// KeepsVersions reports whether a deletion has left a delete marker, and so an old version, in a bucket.
-func (s *Store) KeepsVersions() bool {
-	b, ok := s.Place.(*Bucket)
+// IsVersioned reports whether a deletion has left a delete marker, and so an old version, in a bucket.
+func (s *Store) IsVersioned() bool {
+	b, ok := s.Location.(*Bucket)
 	return ok && b.versioned.Load()
 }
 
-// The warnings that go with OnDataVolume and KeepsVersions.
+// The warnings that go with IsOnDataVolume and IsVersioned.
 const (
 	DataVolumeWarning = "backup.to is on the same volume as data_dir, so the backups would be lost with this node's data: " +
 		"use a bucket, or a file system that all nodes mount"

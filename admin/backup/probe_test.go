@@ -8,20 +8,20 @@ import (
 )
 
 func TestProbe(t *testing.T) {
-	place := Directory{Path: t.TempDir(), AnyDisk: true}
-	if err := newWorld(place).Probe(t.Context()); err != nil {
+	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
+	if err := newFixture(location).Probe(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if left, err := os.ReadDir(place.Path); err != nil || len(left) > 0 {
+	if left, err := os.ReadDir(location.Path); err != nil || len(left) > 0 {
 		t.Errorf("left %v, %v", left, err)
 	}
 	for op, want := range map[string]string{"list": "list ", "open": "read domicile-probe-", "delete": "delete domicile-probe-"} {
-		if err := newWorld(failing(place, op)).Probe(t.Context()); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if err := newFixture(newFailingLocation(location, op)).Probe(t.Context()); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
-	newWorld(place).run(t)
-	other := newWorld(place)
+	newFixture(location).run(t)
+	other := newFixture(location)
 	other.Identity.Cluster = "c2"
 	if err := other.Probe(t.Context()); err == nil || !strings.Contains(err.Error(), "a place of its own") {
 		t.Errorf("the location of another cluster: %v", err)
@@ -29,13 +29,13 @@ func TestProbe(t *testing.T) {
 }
 
 // Not even root may write to /proc/sys, as on a read-only mount.
-func TestCheck_unwritableDirectory(t *testing.T) {
-	if err := newWorld(Directory{Path: "/proc/sys"}).Check(t.Context()); err == nil || !strings.Contains(err.Error(), "/proc/sys") {
+func TestCheck_rejectsUnwritableDirectory(t *testing.T) {
+	if err := newFixture(Directory{Path: "/proc/sys"}).Check(t.Context()); err == nil || !strings.Contains(err.Error(), "/proc/sys") {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestOnDataVolume(t *testing.T) {
+func TestIsOnDataVolume(t *testing.T) {
 	// /dev/shm is a file system of its own, as a data volume is.
 	volume, err := os.MkdirTemp("/dev/shm", "domicile-")
 	if err != nil {
@@ -43,8 +43,8 @@ func TestOnDataVolume(t *testing.T) {
 	}
 	defer os.RemoveAll(volume)
 	for data, want := range map[string]bool{volume: true, filepath.Join(volume, "not-yet"): true, "/etc": false} {
-		w := newWorld(Directory{Path: volume, DataDir: data})
-		if got := w.OnDataVolume(t.Context()); got != want {
+		w := newFixture(Directory{Path: volume, DataDir: data})
+		if got := w.IsOnDataVolume(t.Context()); got != want {
 			t.Errorf("with the data in %s: got %t", data, got)
 		}
 		w.run(t) // It is a warning only.

@@ -17,17 +17,17 @@ const (
 	timeFormat = "20060102T150405Z"
 )
 
-// nameOf names the file of a backup: region, and when it was taken, in UTC.
-func nameOf(region string, at time.Time) string {
+// backupFileName names the file of a backup: region, and when it was taken, in UTC.
+func backupFileName(region string, at time.Time) string {
 	return region + "-" + at.UTC().Format(timeFormat) + extension
 }
 
-// backupsIn returns the backups of a region among the names of files, the newest first.
-func backupsIn(names []string, region string) (files []Backup) {
+// parseBackupNames returns the backups of a region among the names of files, the newest first.
+func parseBackupNames(names []string, region string) (files []Backup) {
 	for _, name := range names {
-		rest, ours := strings.CutPrefix(name, region+"-")
-		moment, whole := strings.CutSuffix(rest, extension)
-		if at, err := time.Parse(timeFormat, moment); ours && whole && err == nil {
+		rest, hasPrefix := strings.CutPrefix(name, region+"-")
+		timestamp, hasSuffix := strings.CutSuffix(rest, extension)
+		if at, err := time.Parse(timeFormat, timestamp); hasPrefix && hasSuffix && err == nil {
 			files = append(files, Backup{name, at})
 		}
 	}
@@ -35,12 +35,12 @@ func backupsIn(names []string, region string) (files []Backup) {
 	return files
 }
 
-// abandoned returns the files of backups that a node began long ago and never finished, because it was killed.
-func abandoned(names []string, region string, now time.Time) (files []string) {
+// findAbandoned returns the files of backups that a node began long ago and never finished, because it was killed.
+func findAbandoned(names []string, region string, now time.Time) (files []string) {
 	for _, name := range names {
-		begun, _, _ := strings.Cut(name, extension+".")
-		partial := begun != name && strings.HasSuffix(name, ".partial")
-		if of := backupsIn([]string{begun + extension}, region); partial && len(of) > 0 && now.Sub(of[0].At) > 2*runTimeout {
+		base, _, _ := strings.Cut(name, extension+".")
+		partial := base != name && strings.HasSuffix(name, ".partial")
+		if parsed := parseBackupNames([]string{base + extension}, region); partial && len(parsed) > 0 && now.Sub(parsed[0].At) > 2*runTimeout {
 			files = append(files, name)
 		}
 	}
@@ -55,13 +55,13 @@ const (
 	week = 7 * day
 )
 
-// longest returns the longest of the three periods.
-func (r Retention) longest() time.Duration {
+// maxAge returns the longest of the three periods.
+func (r Retention) maxAge() time.Duration {
 	return max(time.Duration(r.Hours)*time.Hour, time.Duration(r.Days)*day, time.Duration(r.Weeks)*week)
 }
 
-// expired returns the backups to delete. They are sorted newest first, and the newest always stays.
-func (r Retention) expired(files []Backup, now time.Time) (expired []Backup) {
+// selectExpired returns the backups to delete. They are sorted newest first, and the newest always stays.
+func (r Retention) selectExpired(files []Backup, now time.Time) (expired []Backup) {
 	type period struct {
 		begin  time.Time
 		length time.Duration
@@ -71,9 +71,9 @@ func (r Retention) expired(files []Backup, now time.Time) (expired []Backup) {
 		age := now.Sub(f.At)
 		keep := i == 0 || age <= time.Duration(r.Hours)*time.Hour
 		for length, count := range map[time.Duration]int{day: r.Days, week: r.Weeks} {
-			of := period{f.At.Truncate(length), length}
-			if age <= time.Duration(count)*length && !covered[of] {
-				covered[of], keep = true, true
+			slot := period{f.At.Truncate(length), length}
+			if age <= time.Duration(count)*length && !covered[slot] {
+				covered[slot], keep = true, true
 			}
 		}
 		if !keep {

@@ -9,24 +9,24 @@ import (
 
 var start = time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 
-func taken(at time.Time) Backup { return Backup{nameOf("eu", at), at} }
+func backupAt(at time.Time) Backup { return Backup{backupFileName("eu", at), at} }
 
-// TestRetention simulates a year of hourly backups: the promised ones remain.
-func TestRetention(t *testing.T) {
+// TestRetention_keepsHourlyDailyAndWeeklyBackups simulates a year of hourly backups: the promised ones remain.
+func TestRetention_keepsHourlyDailyAndWeeklyBackups(t *testing.T) {
 	keep := Retention{Hours: 48, Days: 30, Weeks: 12}
 	var files []Backup
 	now := start
 	for range 365 * 24 {
 		now = now.Add(time.Hour)
-		files = slices.Insert(files, 0, taken(now))
-		gone := keep.expired(files, now)
-		files = slices.DeleteFunc(files, func(f Backup) bool { return slices.Contains(gone, f) })
+		files = slices.Insert(files, 0, backupAt(now))
+		expired := keep.selectExpired(files, now)
+		files = slices.DeleteFunc(files, func(f Backup) bool { return slices.Contains(expired, f) })
 	}
 	if oldest := now.Sub(files[len(files)-1].At); oldest > 12*week || oldest < 11*week {
 		t.Errorf("the oldest is %s old", oldest)
 	}
 	for age := time.Duration(0); age <= 48*time.Hour; age += time.Hour {
-		if !slices.Contains(files, taken(now.Add(-age))) {
+		if !slices.Contains(files, backupAt(now.Add(-age))) {
 			t.Errorf("there is none of %s ago", age)
 		}
 	}
@@ -37,40 +37,40 @@ func TestRetention(t *testing.T) {
 			t.Errorf("there is none of %d days ago", days)
 		}
 	}
-	if most := 49 + 30 + 12; len(files) > most {
-		t.Errorf("%d files are kept, %d at most were expected", len(files), most)
+	if limit := 49 + 30 + 12; len(files) > limit {
+		t.Errorf("%d files are kept, %d at most were expected", len(files), limit)
 	}
 }
 
-// TestRetention_newestStays: however old all of them are, and whatever is kept.
-func TestRetention_newestStays(t *testing.T) {
+// TestRetention_alwaysKeepsNewestBackup: however old all of them are, and whatever is kept.
+func TestRetention_alwaysKeepsNewestBackup(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 1000 {
 		keep := Retention{random.IntN(5), random.IntN(5), random.IntN(5)}
 		var names []string
 		for range 1 + random.IntN(50) {
-			names = append(names, taken(start.Add(time.Duration(random.IntN(3000))*time.Hour)).Name)
+			names = append(names, backupAt(start.Add(time.Duration(random.IntN(3000))*time.Hour)).Name)
 		}
 		slices.Sort(names)
-		files := backupsIn(slices.Compact(names), "eu")
-		if gone := keep.expired(files, start.Add(10000*time.Hour)); slices.Contains(gone, files[0]) || len(gone) != len(files)-1 {
-			t.Fatalf("%+v: of %d files %d go, the newest among them: %t", keep, len(files), len(gone), slices.Contains(gone, files[0]))
+		files := parseBackupNames(slices.Compact(names), "eu")
+		if expired := keep.selectExpired(files, start.Add(10000*time.Hour)); slices.Contains(expired, files[0]) || len(expired) != len(files)-1 {
+			t.Fatalf("%+v: of %d files %d go, the newest among them: %t", keep, len(files), len(expired), slices.Contains(expired, files[0]))
 		}
 	}
 }
 
-// TestBackupsIn: only files of ours are backups, so nothing else is ever deleted.
-func TestBackupsIn(t *testing.T) {
-	later, sooner := nameOf("eu", start.Add(time.Hour)), nameOf("eu", start)
+// TestParseBackupNames_ignoresOtherFiles: only files of ours are backups, so nothing else is ever deleted.
+func TestParseBackupNames_ignoresOtherFiles(t *testing.T) {
+	later, earlier := backupFileName("eu", start.Add(time.Hour)), backupFileName("eu", start)
 	names := []string{
-		sooner, "notes.txt", markName, later, nameOf("eu-west", start), nameOf("us", start), later + ".123.partial", "eu-yesterday.backup",
+		earlier, "notes.txt", ownerFileName, later, backupFileName("eu-west", start), backupFileName("us", start), later + ".123.partial", "eu-yesterday.backup",
 		"eu-1-20260301T000000Z.backup", "eu.backup", "", "eu-20260301T000000Z.backup.gz",
 	}
 	var found []string
-	for _, f := range backupsIn(names, "eu") {
+	for _, f := range parseBackupNames(names, "eu") {
 		found = append(found, f.Name)
 	}
-	if want := []string{later, sooner}; !slices.Equal(found, want) {
+	if want := []string{later, earlier}; !slices.Equal(found, want) {
 		t.Errorf("backups are %q, want %q", found, want)
 	}
 }

@@ -33,7 +33,7 @@ const (
 type Role struct {
 	Source   string // WebIdentity, Container or Instance
 	Endpoint string // scheme and host that replace the source's default; "": the default
-	Location string // the bucket's region; "": unknown
+	Region   string // the bucket's region; "": unknown
 }
 
 // roleSources has a row for each source. minio-go selects the source by the environment, so the variables that it prefers must be unset.
@@ -77,7 +77,7 @@ func (r Role) webIdentityURL() (string, error) {
 		return "", fmt.Errorf("%s and %s must be set", envTokenFile, envRoleARN)
 	}
 	// Amazon's global endpoint is in the United States, so it is never the default.
-	switch region := cmp.Or(r.Location, os.Getenv(envRegion)); {
+	switch region := cmp.Or(r.Region, os.Getenv(envRegion)); {
 	case r.Endpoint != "":
 		return r.Endpoint, nil
 	case region == "" || strings.Trim(region, "abcdefghijklmnopqrstuvwxyz0123456789-") != "":
@@ -129,7 +129,7 @@ func (p *roleProvider) RetrieveWithCredContext(cc *credentials.CredContext) (cre
 	}
 	if err != nil {
 		// The cause is not wrapped, because a missing token file must not look like a missing backup.
-		return credentials.Value{}, fmt.Errorf("get credentials for backup.s3.role %s: %s", p.source, describe(err))
+		return credentials.Value{}, fmt.Errorf("get credentials for backup.s3.role %s: %s", p.source, describeRequestError(err))
 	}
 	return value, nil
 }

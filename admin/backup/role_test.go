@@ -28,15 +28,15 @@ func setEnv(t *testing.T, env map[string]string) {
 	}
 }
 
-// issuer imitates all three sources on loopback.
-type issuer struct {
+// credentialServer imitates all three sources on loopback.
+type credentialServer struct {
 	*httptest.Server
 	requests, issued atomic.Int64
 	lifetime         atomic.Int64 // a time.Duration
 }
 
-func newIssuer(t *testing.T) *issuer {
-	i := new(issuer)
+func newCredentialServer(t *testing.T) *credentialServer {
+	i := new(credentialServer)
 	i.lifetime.Store(int64(time.Hour))
 	const asJSON = `{"Code":"Success","AccessKeyId":%q,"SecretAccessKey":"secret","Token":"session","Expiration":%q}`
 	const asXML = `<AssumeRoleWithWebIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><AssumeRoleWithWebIdentityResult><Credentials>` +
@@ -69,13 +69,13 @@ func newIssuer(t *testing.T) *issuer {
 	return i
 }
 
-func roleWorld(t *testing.T, role Role) *world {
-	c := bucketConfig(backuptest.New(t, backuptest.Options{}))
+func newRoleFixture(t *testing.T, role Role) *fixture {
+	c := newBucketConfig(backuptest.New(t, backuptest.Options{}))
 	c.AccessKey, c.SecretKey, c.Role = "", "", &role
-	return bucketWorld(t, c)
+	return newBucketFixture(t, c)
 }
 
-func tokenFile(t *testing.T) string {
+func writeTokenFile(t *testing.T) string {
 	file := filepath.Join(t.TempDir(), "token")
 	if err := os.WriteFile(file, []byte("token"), 0o600); err != nil {
 		t.Fatal(err)
@@ -84,7 +84,7 @@ func tokenFile(t *testing.T) string {
 }
 
 func TestRole_providesAndRenewsCredentials(t *testing.T) {
-	i, token := newIssuer(t), tokenFile(t)
+	i, token := newCredentialServer(t), writeTokenFile(t)
 	for name, test := range map[string]struct {
 		role Role
 		env  map[string]string
@@ -96,7 +96,7 @@ func TestRole_providesAndRenewsCredentials(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			setEnv(t, test.env)
-			w := roleWorld(t, test.role)
+			w := newRoleFixture(t, test.role)
 			i.lifetime.Store(int64(-time.Minute))
 			if _, err := w.List(t.Context()); err != nil {
 				t.Fatal(err)
@@ -109,16 +109,16 @@ func TestRole_providesAndRenewsCredentials(t *testing.T) {
 			}
 		})
 	}
-	counted := func(c api.Called) bool {
+	isCredentialCall := func(c api.Called) bool {
 		return c.Kind == string(egress.ToCredentials) && c.Address == i.Listener.Addr().String()
 	}
-	if !slices.ContainsFunc(egress.Called.Rows(), counted) {
+	if !slices.ContainsFunc(egress.DefaultCounter.Rows(), isCredentialCall) {
 		t.Error("the residency report does not count the calls")
 	}
 }
 
-func TestRole_failsWithTheReason(t *testing.T) {
-	i, token := newIssuer(t), tokenFile(t)
+func TestRole_errorsExplainCause(t *testing.T) {
+	i, token := newCredentialServer(t), writeTokenFile(t)
 	for want, test := range map[string]struct {
 		source string
 		env    map[string]string
@@ -135,7 +135,7 @@ func TestRole_failsWithTheReason(t *testing.T) {
 	} {
 		setEnv(t, test.env)
 		i.requests.Store(0)
-		_, err := roleWorld(t, Role{Source: test.source, Endpoint: i.URL}).Place.Open(t.Context(), markName)
+		_, err := newRoleFixture(t, Role{Source: test.source, Endpoint: i.URL}).Location.Open(t.Context(), ownerFileName)
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "backup.s3.role") || errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("got %v, want %q", err, want)
 		}
@@ -151,7 +151,7 @@ func TestRole_tokenServiceIsRegional(t *testing.T) {
 	for location, want := range map[string]string{
 		"eu-central-1": "sts.eu-central-1.amazonaws.com", "cn-north-1": "sts.cn-north-1.amazonaws.com.cn", "": "", "a.example/b": "",
 	} {
-		if u, err := (Role{Source: WebIdentity, Location: location}).URL(); (err != nil) != (want == "") || err == nil && u.Host != want {
+		if u, err := (Role{Source: WebIdentity, Region: location}).URL(); (err != nil) != (want == "") || err == nil && u.Host != want {
 			t.Errorf("%q: got %v, %v; want %q", location, u, err, want)
 		}
 	}

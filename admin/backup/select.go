@@ -20,42 +20,42 @@ const Latest = "latest"
 // Index returns the index of the backup with a name, or of the last one before a time; -1 if there is none. The backups are sorted newest
 // first.
 func Index(backups []Backup, wanted string) int {
-	before, notTime := text.Moment(wanted)
+	before, parseErr := text.ParseTime(wanted)
 	if strings.Count(wanted, ":") == 1 { // A time without seconds, as in lists, includes the whole minute.
 		before = before.Add(time.Minute - time.Second)
 	}
-	return slices.IndexFunc(backups, func(b Backup) bool { return b.Name == wanted || notTime == nil && !b.At.After(before) })
+	return slices.IndexFunc(backups, func(b Backup) bool { return b.Name == wanted || parseErr == nil && !b.At.After(before) })
 }
 
 // Entry is a backup with its first line.
 type Entry struct {
 	Backup
-	Label Label
-	Kept  bool  // it has a keep file
-	Err   error // why Label is unknown
+	Header      Header
+	HasKeepFile bool  // it has a keep file
+	Err         error // why Label is unknown
 }
 
 // Inventory returns the backups of the region with their first lines, the newest first.
 func (s *Store) Inventory(ctx context.Context) ([]Entry, error) {
-	c, err := s.quickContents(ctx)
+	c, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return s.entries(ctx, c, c.backups)
+	return s.readEntries(ctx, c, c.backups)
 }
 
 // parallelReads is how many first lines are read at the same time.
 const parallelReads = 8
 
-func (s *Store) entries(ctx context.Context, c contents, backups []Backup) ([]Entry, error) {
+func (s *Store) readEntries(ctx context.Context, c listing, backups []Backup) ([]Entry, error) {
 	entries := make([]Entry, len(backups))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallelReads)
 	for i, b := range backups {
 		group.Go(func() error {
-			return s.within(ctx, QuickTimeout, func(ctx context.Context) error {
-				l, err := s.label(ctx, b.Name)
-				entries[i] = Entry{Backup: b, Label: l, Kept: c.kept(b), Err: err}
+			return s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) error {
+				header, err := s.readHeader(ctx, b.Name)
+				entries[i] = Entry{Backup: b, Header: header, HasKeepFile: c.hasKeepFile(b), Err: err}
 				return ctx.Err()
 			})
 		})
@@ -66,8 +66,8 @@ func (s *Store) entries(ctx context.Context, c contents, backups []Backup) ([]En
 	return entries, nil
 }
 
-// Doubt reports that the selected backup is of another ledger than an older backup.
-type Doubt struct {
+// Discontinuity reports that the selected backup is of another ledger than an older backup.
+type Discontinuity struct {
 	Selected, Older Entry
 	// Serious is set if the older backup has more changes, no operator has started over since, and the selection was not by name.
 	// The selected backup is then probably of a
@@ -75,65 +75,65 @@ type Doubt struct {
 	Serious bool
 }
 
-func (d *Doubt) String() string {
+func (d *Discontinuity) String() string {
 	return fmt.Sprintf("%s (%d changes) does not continue the older backup %s (%d changes): the region was bootstrapped empty, or restored, in between",
-		d.Selected.Name, d.Selected.Label.Seq, d.Older.Name, d.Older.Label.Seq)
+		d.Selected.Name, d.Selected.Header.Seq, d.Older.Name, d.Older.Header.Seq)
 }
 
 // Select finds a backup by its name, the last one before a time, or the newest for Latest.
-func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Doubt, error) {
-	c, err := s.quickContents(ctx)
+func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinuity, error) {
+	c, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
 		return Backup{}, nil, err
 	}
 	if len(c.backups) == 0 {
-		return Backup{}, nil, fmt.Errorf("%s has no backups of region %s", s.Place, s.Identity.Region)
+		return Backup{}, nil, fmt.Errorf("%s has no backups of region %s", s.Location, s.Identity.Region)
 	}
 	i := 0
 	if wanted != Latest {
 		if i = Index(c.backups, wanted); i < 0 {
 			return Backup{}, nil, fmt.Errorf("%s has no backup %q, and none before such a time: give a name, a time like 2030-01-31T12:00:00Z, or %s",
-				s.Place, wanted, Latest)
+				s.Location, wanted, Latest)
 		}
 	}
-	entries, err := s.entries(ctx, c, c.backups[i:])
+	entries, err := s.readEntries(ctx, c, c.backups[i:])
 	if c.backups[i].Name == wanted { // The operator has chosen, so nothing but a warning stands in the way.
 		if err != nil || entries[0].Err != nil {
 			return c.backups[i], nil, nil
 		}
-		doubt := s.doubt(entries[0], entries[1:])
-		if doubt != nil {
-			doubt.Serious = false
+		gap := s.findDiscontinuity(entries[0], entries[1:])
+		if gap != nil {
+			gap.Serious = false
 		}
-		return c.backups[i], doubt, nil
+		return c.backups[i], gap, nil
 	}
 	if err != nil {
 		return Backup{}, nil, err
 	}
 	for j, e := range entries {
 		// An older backup that was just deleted, or is damaged or archived, is no alternative. Any other might be.
-		if e.Err != nil && (j == 0 || !damaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist) && !errors.Is(e.Err, errArchived)) {
+		if e.Err != nil && (j == 0 || !isDamaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist) && !errors.Is(e.Err, errArchived)) {
 			return Backup{}, nil, fmt.Errorf("%w; select a backup by its name", e.Err)
 		}
 	}
-	return entries[0].Backup, s.doubt(entries[0], entries[1:]), nil
+	return entries[0].Backup, s.findDiscontinuity(entries[0], entries[1:]), nil
 }
 
-// doubt looks for the last backup of another ledger among the older ones.
-func (s *Store) doubt(selected Entry, older []Entry) *Doubt {
-	var first *Doubt
+// findDiscontinuity looks for the last backup of another ledger among the older ones.
+func (s *Store) findDiscontinuity(selected Entry, older []Entry) *Discontinuity {
+	var first *Discontinuity
 	newer := selected
 	for _, e := range older {
-		if e.Err != nil || !s.ofCluster(e.Label) {
+		if e.Err != nil || !s.belongsToCluster(e.Header) {
 			continue
 		}
 		// Ledgers without a founding time differ only in that the seq falls.
-		other := !e.Label.Founded.Equal(selected.Label.Founded) || e.Label.Founded.IsZero() && e.Label.Seq > newer.Label.Seq
+		other := !e.Header.Founded.Equal(selected.Header.Founded) || e.Header.Founded.IsZero() && e.Header.Seq > newer.Header.Seq
 		switch newer = e; {
-		case other && !e.Kept && e.Label.Seq > selected.Label.Seq:
-			return &Doubt{selected, e, true}
+		case other && !e.HasKeepFile && e.Header.Seq > selected.Header.Seq:
+			return &Discontinuity{selected, e, true}
 		case other && first == nil:
-			first = &Doubt{selected, e, false}
+			first = &Discontinuity{selected, e, false}
 		}
 	}
 	return first

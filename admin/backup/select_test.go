@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestSelect_doubtsTheBackupOfAnEmptyRegion(t *testing.T) {
+func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 	for name, test := range map[string]struct {
 		lost, next Lineage
 		seq        uint64 // of the next region
@@ -23,11 +23,11 @@ func TestSelect_doubtsTheBackupOfAnEmptyRegion(t *testing.T) {
 		"started over, after an earlier release": {next: Lineage{Founded: start.Add(day)}, seq: 2000, startOver: true, want: "warning"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			lost := newWorld(Directory{Path: t.TempDir(), AnyDisk: true})
+			lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 			lost.lineage, lost.seq = test.lost, 1001
 			lost.runHours(t, 3)
-			last := nameOf("eu", lost.now)
-			w := lost.successor()
+			last := backupFileName("eu", lost.now)
+			w := lost.newSuccessor()
 			w.lineage, w.seq, w.Retention.Hours = test.next, test.seq, 100
 			if test.startOver {
 				w.startOver(t)
@@ -36,13 +36,13 @@ func TestSelect_doubtsTheBackupOfAnEmptyRegion(t *testing.T) {
 				w.Store.Lineage = nil // An earlier release checks nothing.
 			}
 			w.runHours(t, 3)
-			newest := nameOf("eu", w.now)
+			newest := backupFileName("eu", w.now)
 			for _, wanted := range []string{Latest, w.now.Add(time.Minute).Format(time.RFC3339)} {
-				found, doubt, err := w.Select(t.Context(), wanted)
+				found, gap, err := w.Select(t.Context(), wanted)
 				got := ""
-				if doubt != nil {
-					got = map[bool]string{true: "serious", false: "warning"}[doubt.Serious]
-					if text := doubt.String(); !strings.Contains(text, newest) || !strings.Contains(text, last) {
+				if gap != nil {
+					got = map[bool]string{true: "serious", false: "warning"}[gap.Serious]
+					if text := gap.String(); !strings.Contains(text, newest) || !strings.Contains(text, last) {
 						t.Errorf("%s: the doubt does not name both backups: %s", wanted, text)
 					}
 				}
@@ -50,33 +50,33 @@ func TestSelect_doubtsTheBackupOfAnEmptyRegion(t *testing.T) {
 					t.Errorf("%s: got %s, %q, %v; want %s, %q", wanted, found.Name, got, err, newest, test.want)
 				}
 			}
-			if found, doubt, err := w.Select(t.Context(), newest); err != nil || found.Name != newest ||
-				(doubt != nil) != (test.want != "") || doubt != nil && doubt.Serious {
-				t.Errorf("by name: %v, %v, %v", found, doubt, err)
+			if found, gap, err := w.Select(t.Context(), newest); err != nil || found.Name != newest ||
+				(gap != nil) != (test.want != "") || gap != nil && gap.Serious {
+				t.Errorf("by name: %v, %v, %v", found, gap, err)
 			}
 		})
 	}
 }
 
-func TestSelect_refuses(t *testing.T) {
-	w, backups := lostRegion(t)
-	for _, wanted := range []string{"", "../" + backups[0], markName, "2001-01-01T00:00:00Z"} {
+func TestSelect_failsForMissingOrUnreadableBackups(t *testing.T) {
+	w, backups := newLostRegion(t)
+	for _, wanted := range []string{"", "../" + backups[0], ownerFileName, "2001-01-01T00:00:00Z"} {
 		if found, _, err := w.Select(t.Context(), wanted); err == nil {
 			t.Errorf("%q selects %s", wanted, found.Name)
 		}
 	}
-	w.Place = failing(w.Place, "open", backups[0])
+	w.Location = newFailingLocation(w.Location, "open", backups[0])
 	if found, _, err := w.Select(t.Context(), Latest); err == nil {
 		t.Errorf("selected %s, although an older backup could not be compared", found.Name)
 	}
-	w.Place = Directory{Path: t.TempDir(), AnyDisk: true}
+	w.Location = Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	if _, _, err := w.Select(t.Context(), Latest); err == nil || !strings.Contains(err.Error(), "no backups") {
 		t.Errorf("an empty location: %v", err)
 	}
 }
 
 func FuzzIndex(f *testing.F) {
-	backups := []Backup{taken(start.Add(time.Hour)), taken(start)}
+	backups := []Backup{backupAt(start.Add(time.Hour)), backupAt(start)}
 	for _, seed := range []string{backups[1].Name, "2026-03-01 00:30", "2026-03-01T01:00:00Z", Latest} {
 		f.Add(seed)
 	}

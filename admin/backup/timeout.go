@@ -21,12 +21,12 @@ const (
 // errStuck is the error of a call that was not started, because earlier calls hang.
 var errStuck = errors.New("still does not respond")
 
-// within runs f with a timeout. File operations ignore contexts, so f runs in a goroutine and may outlive the call. The caller may read what
+// withTimeout runs f with a timeout. File operations ignore contexts, so f runs in a goroutine and may outlive the call. The caller may read what
 // f wrote only if the error is nil.
-func (s *Store) within(ctx context.Context, timeout time.Duration, f func(context.Context) error) error {
+func (s *Store) withTimeout(ctx context.Context, timeout time.Duration, f func(context.Context) error) error {
 	if s.calls.Add(1) > maxCalls {
 		s.calls.Add(-1)
-		return fmt.Errorf("%s %w", s.Place, errStuck)
+		return fmt.Errorf("%s %w", s.Location, errStuck)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -46,5 +46,5 @@ func (s *Store) within(ctx context.Context, timeout time.Duration, f func(contex
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
-	return fmt.Errorf("%s does not respond: %w", s.Place, ctx.Err())
+	return fmt.Errorf("%s does not respond: %w", s.Location, ctx.Err())
 }

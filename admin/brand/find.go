@@ -17,38 +17,38 @@ type Finder struct {
 
 // Owner returns the organization with an id, a slug, a connection or a domain, if it has a brand.
 func (f Finder) Owner(ctx context.Context, name string) (*directory.Organization, bool) {
-	if o := f.branded(ctx, state.Local(), name); o != nil {
+	if o := f.findBrandedOrganization(ctx, state.Local(), name); o != nil {
 		return o.Record(), true
 	}
 	return nil, false
 }
 
-// Of returns the brand of an organization, by any name that Owner takes, or else the region's.
-func (f Finder) Of(ctx context.Context, name string) *ui.Brand {
-	return f.of(f.branded(ctx, state.Local(), name))
+// Find returns the brand of an organization, by any name that Owner takes, or else the region's.
+func (f Finder) Find(ctx context.Context, name string) *ui.Brand {
+	return f.brandFor(f.findBrandedOrganization(ctx, state.Local(), name))
 }
 
 // Asset finds a file of an organization's brand. The page that names it may come from a node that is ahead of this one.
 func (f Finder) Asset(ctx context.Context, id, file string) (ui.Asset, bool) {
-	if asset, ok := f.Of(ctx, id).Asset(file); ok {
+	if asset, ok := f.Find(ctx, id).Asset(file); ok {
 		return asset, true
 	}
-	return f.of(f.branded(ctx, state.Confirmed(), id)).Asset(file)
+	return f.brandFor(f.findBrandedOrganization(ctx, state.Confirmed(), id)).Asset(file)
 }
 
-func (f Finder) of(o *state.Organization) *ui.Brand {
+func (f Finder) brandFor(o *state.Organization) *ui.Brand {
 	if o == nil {
 		return f.Region()
 	}
-	return f.Region().For(string(o.Record().ID), o.Record().Name, ui.Choices(o.Brand().BrandFields))
+	return f.Region().ForOrganization(string(o.Record().ID), o.Record().Name, ui.BrandSettings(o.Brand().BrandFields))
 }
 
-// branded returns nil where there is no such organization, or it has no brand.
-func (f Finder) branded(ctx context.Context, fresh state.Freshness, name string) *state.Organization {
+// findBrandedOrganization returns nil where there is no such organization, or it has no brand.
+func (f Finder) findBrandedOrganization(ctx context.Context, freshness state.Freshness, name string) *state.Organization {
 	if name == "" {
 		return nil
 	}
-	view, err := f.Viewer.View(ctx, fresh)
+	view, err := f.Viewer.View(ctx, freshness)
 	if err != nil {
 		return nil
 	}

@@ -18,69 +18,69 @@ import (
 type Service struct{ ledger.Ledger }
 
 // Operations lists them, each with its method.
-func (s Service) Operations() []api.Bound {
-	return []api.Bound{api.Bind(api.Do.GetBrand, s.get), api.Bind(api.Do.UpdateBrand, s.update), api.Bind(api.Do.DeleteBrand, s.delete)}
+func (s Service) Operations() []api.Handler {
+	return []api.Handler{api.Bind(api.Do.GetBrand, s.get), api.Bind(api.Do.UpdateBrand, s.update), api.Bind(api.Do.DeleteBrand, s.delete)}
 }
 
-func show(b *directory.Brand) api.Brand {
-	shown := api.Brand{BrandFields: api.BrandFields(b.BrandFields), Modified: b.Modified.UTCOrNil()}
+func toAPIBrand(b *directory.Brand) api.Brand {
+	resp := api.Brand{BrandFields: api.BrandFields(b.BrandFields), Modified: b.Modified.UTCOrNil()}
 	if logo, _ := ui.ReadLogo(b.Logo); b.Logo != "" {
-		shown.Logo = "data:" + logo.ContentType + ";base64," + base64.StdEncoding.EncodeToString([]byte(b.Logo))
+		resp.Logo = "data:" + logo.ContentType + ";base64," + base64.StdEncoding.EncodeToString([]byte(b.Logo))
 	}
-	return shown
+	return resp
 }
 
 // get returns an organization's brand. Errors: KindNotFound.
-func (s Service) get(ctx context.Context, at api.At, _ api.None) (api.Brand, error) {
-	o, err := s.Organization(ctx, at)
+func (s Service) get(ctx context.Context, call api.Call, _ api.None) (api.Brand, error) {
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.Brand{}, err
 	}
-	return show(o.Brand()), nil
+	return toAPIBrand(o.Brand()), nil
 }
 
 // update changes the named fields. Errors: KindInvalid with the field, KindNotFound.
-func (s Service) update(ctx context.Context, at api.At, in api.Patch[api.BrandFields]) (api.Brand, error) {
-	return s.put(ctx, at, func(present *directory.Brand) (directory.BrandFields, error) {
-		chosen, err := ledger.ApplyPatch(in, show(present).BrandFields)
+func (s Service) update(ctx context.Context, call api.Call, in api.Patch[api.BrandFields]) (api.Brand, error) {
+	return s.put(ctx, call, func(current *directory.Brand) (directory.BrandFields, error) {
+		fields, err := ledger.ApplyPatch(in, toAPIBrand(current).BrandFields)
 		if err != nil {
 			return directory.BrandFields{}, err
 		}
-		if chosen.Logo, err = fileOf(chosen.Logo); err != nil {
+		if fields.Logo, err = decodeLogo(fields.Logo); err != nil {
 			return directory.BrandFields{}, err
 		}
-		changed := ui.Choices(chosen)
-		if changed.Logo == present.Logo { // It may have been stored under earlier rules, and must not block other changes.
+		changed := ui.BrandSettings(fields)
+		if changed.Logo == current.Logo { // It may have been stored under earlier rules, and must not block other changes.
 			changed.Logo = ""
 		}
-		return directory.BrandFields(chosen), check(changed)
+		return directory.BrandFields(fields), validateBrand(changed)
 	})
 }
 
 // delete removes the brand, if there is one. Errors: KindNotFound.
-func (s Service) delete(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	_, err := s.put(ctx, at, func(*directory.Brand) (directory.BrandFields, error) { return directory.BrandFields{}, nil })
+func (s Service) delete(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.put(ctx, call, func(*directory.Brand) (directory.BrandFields, error) { return directory.BrandFields{}, nil })
 	return api.None{}, err
 }
 
 // put replaces the brand with the result of change.
-func (s Service) put(ctx context.Context, at api.At, change func(*directory.Brand) (directory.BrandFields, error)) (api.Brand, error) {
+func (s Service) put(ctx context.Context, call api.Call, change func(*directory.Brand) (directory.BrandFields, error)) (api.Brand, error) {
 	var next directory.Brand
-	err := s.Change(ctx, at, func(_ *state.View, o *state.Organization) (err error) {
+	err := s.Change(ctx, call, func(_ *state.View, o *state.Organization) (err error) {
 		if next.BrandFields, err = change(o.Brand()); err != nil {
 			return err
 		}
-		result, err := s.Propose(ctx, at, &command.PutBrand{ExpectVersion: o.Brand().Version, BrandFields: next.BrandFields})
+		result, err := s.Propose(ctx, call, &command.PutBrand{ExpectVersion: o.Brand().Version, BrandFields: next.BrandFields})
 		if next.BrandFields != (directory.BrandFields{}) {
 			next.Modified = result.Modified
 		}
 		return err
 	})
-	return show(&next), err
+	return toAPIBrand(&next), err
 }
 
-// fileOf decodes a logo. It ignores the media type of a data URL: the content determines the format.
-func fileOf(logo string) (string, error) {
+// decodeLogo decodes a logo. It ignores the media type of a data URL: the content determines the format.
+func decodeLogo(logo string) (string, error) {
 	if _, encoded, found := strings.Cut(logo, ";base64,"); found && strings.HasPrefix(logo, "data:") {
 		logo = encoded
 	}
@@ -91,14 +91,14 @@ func fileOf(logo string) (string, error) {
 	return string(file), nil
 }
 
-// check refuses a brand that pages could not show.
-func check(c ui.Choices) error {
+// validateBrand refuses a brand that pages could not show.
+func validateBrand(c ui.BrandSettings) error {
 	_, err := ui.NewBrand(c)
 	if err == nil && c.Logo != "" {
 		err = ui.CheckLogo(c.Logo)
 	}
-	if wrong, ok := errors.AsType[*ui.ChoiceError](err); ok {
-		return directory.Errorf(directory.KindInvalid, wrong.Field, "%v", wrong)
+	if choiceErr, ok := errors.AsType[*ui.BrandError](err); ok {
+		return directory.Errorf(directory.KindInvalid, choiceErr.Field, "%v", choiceErr)
 	}
 	return err
 }

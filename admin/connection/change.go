@@ -9,14 +9,14 @@ import (
 	"domicile/internal/api"
 )
 
-// changesOf lists what putting a request in force would change. Of the organization's domains only those count that would come to
+// diffRequest lists what putting a request in force would change. Of the organization's domains only those count that would come to
 // it, once they are proved: putting a request in force takes none away.
-func changesOf(request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization) []api.Change {
-	next := request.Registration()
+func diffRequest(request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization) []api.Change {
+	next := request.ToConnection()
 	next.Enabled = true
 	if active == nil {
 		active = new(directory.Connection)
-	} else if active.SameProof(next) && len(next.ClientSecret) == 0 && next.SecretExpires == 0 {
+	} else if active.SameCredentialType(next) && len(next.ClientSecret) == 0 && next.SecretExpires == 0 {
 		next.SecretExpires = active.SecretExpires
 	}
 	domains := slices.Clone(org.Domains)
@@ -25,19 +25,19 @@ func changesOf(request *directory.ConnectionRequest, active *directory.Connectio
 			domains = append(domains, name)
 		}
 	}
-	was, wanted := fieldsOfConnection(active), fieldsOfConnection(next)
-	was = append(was, fieldsOfOrganization(org.Domains, org.BreakGlass, org.Phone)...)
-	wanted = append(wanted, fieldsOfOrganization(domains, request.BreakGlass, request.Phone)...)
+	before, after := connectionFields(active), connectionFields(next)
+	before = append(before, organizationFields(org.Domains, org.BreakGlass, org.Phone)...)
+	after = append(after, organizationFields(domains, request.BreakGlass, request.Phone)...)
 	if request.DirectorySync && org.SCIM < directory.SCIMApproved {
-		was = append(was, field{"scim", org.SCIM.String()})
-		wanted = append(wanted, field{"scim", directory.SCIMApproved.String()})
+		before = append(before, field{"scim", org.SCIM.String()})
+		after = append(after, field{"scim", directory.SCIMApproved.String()})
 	}
 	var changes []api.Change
-	for i := range was {
-		if from, to := was[i].value, wanted[i].value; !reflect.DeepEqual(from, to) {
-			changes = append(changes, api.Change{Field: was[i].name, From: from, To: to})
+	for i := range before {
+		if from, to := before[i].value, after[i].value; !reflect.DeepEqual(from, to) {
+			changes = append(changes, api.Change{Field: before[i].name, From: from, To: to})
 		}
-		if was[i].name == "client_id" && len(request.ClientSecret) > 0 {
+		if before[i].name == "client_id" && len(request.ClientSecret) > 0 {
 			changes = append(changes, api.Change{Field: "client_secret", To: "changed"})
 		}
 	}
@@ -51,51 +51,51 @@ type field struct {
 	value any
 }
 
-func fieldsOfConnection(c *directory.Connection) []field {
+func connectionFields(c *directory.Connection) []field {
 	return []field{
-		{"name", shown(c.Name)},
-		{"issuer", shown(c.Issuer)},
-		{"client_id", shown(c.ClientID)},
-		{"client_secret_expires_at", shownTime(c.SecretExpires)},
-		{"auth_method", shown(string(c.AuthMethod))},
-		{"scopes", shownList(c.Scopes)},
-		{"response_mode", shown(string(c.ResponseMode))},
-		{"prompt", shown(c.Prompt)},
-		{"max_age", shown(c.MaxAge)},
-		{"acr_values", shownList(c.ACRValues)},
+		{"name", nilIfZero(c.Name)},
+		{"issuer", nilIfZero(c.Issuer)},
+		{"client_id", nilIfZero(c.ClientID)},
+		{"client_secret_expires_at", formatTimeOrNil(c.SecretExpires)},
+		{"auth_method", nilIfZero(string(c.AuthMethod))},
+		{"scopes", nilIfEmpty(c.Scopes)},
+		{"response_mode", nilIfZero(string(c.ResponseMode))},
+		{"prompt", nilIfZero(c.Prompt)},
+		{"max_age", nilIfZero(c.MaxAge)},
+		{"acr_values", nilIfEmpty(c.ACRValues)},
 		{"shared_redirect", c.SharedRedirect},
 		{"just_in_time", c.JustInTime},
 		{"vouches_for_domains", c.Authoritative},
-		{"domains", shownList(c.Domains)},
+		{"domains", nilIfEmpty(c.Domains)},
 		{"enabled", c.Enabled},
 	}
 }
 
-func fieldsOfOrganization(domains, breakGlass []string, phone directory.PhonePolicy) []field {
+func organizationFields(domains, breakGlass []string, phone directory.PhonePolicy) []field {
 	return []field{
-		{"organization.domains", shownList(domains)},
-		{"break_glass", shownList(breakGlass)},
+		{"organization.domains", nilIfEmpty(domains)},
+		{"break_glass", nilIfEmpty(breakGlass)},
 		{"phone.may_change", phone.MayChange},
 		{"phone.must_confirm", phone.MustConfirm},
 	}
 }
 
-// shown returns a value, and nil for none.
-func shown[T comparable](value T) any {
+// nilIfZero returns a value, and nil for none.
+func nilIfZero[T comparable](value T) any {
 	if value == *new(T) {
 		return nil
 	}
 	return value
 }
 
-func shownList(list []string) any {
+func nilIfEmpty(list []string) any {
 	if len(list) == 0 {
 		return nil
 	}
 	return list
 }
 
-func shownTime(t directory.Time) any {
+func formatTimeOrNil(t directory.Time) any {
 	if t == 0 {
 		return nil
 	}

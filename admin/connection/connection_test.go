@@ -16,60 +16,60 @@ import (
 	"domicile/internal/seal"
 )
 
-// secrets opens a connection's client secrets, the newest and the one before, at the place where they must have been sealed.
-func (h *harness) secrets(t *testing.T, org, id string) (open [2]string) {
+// openSecrets opens a connection's client secrets, the newest and the one before, at the place where they must have been sealed.
+func (h *harness) openSecrets(t *testing.T, org, id string) (plain [2]string) {
 	t.Helper()
 	c := h.StoredConnection(t, org, id)
 	for i, sealed := range []seal.Sealed{c.ClientSecret, c.PreviousSecret} {
 		if len(sealed) == 0 {
 			continue
 		}
-		secret, err := h.Keyring.Open(seal.Place{Region: "us", Cluster: "cluster-1", Organization: org, Row: id, Field: "client_secret"}, sealed)
+		secret, err := h.Keyring.Open(seal.Scope{Region: "us", Cluster: "cluster-1", Organization: org, Row: id, Field: "client_secret"}, sealed)
 		if err != nil {
 			t.Fatal(err)
 		}
-		open[i] = secret.Reveal()
+		plain[i] = secret.Reveal()
 	}
-	return open
+	return plain
 }
 
-func (h *harness) wantSecrets(t *testing.T, org, id, newest, before string) {
+func (h *harness) wantSecrets(t *testing.T, org, id, newest, previous string) {
 	t.Helper()
-	if got := h.secrets(t, org, id); got != [2]string{newest, before} {
+	if got := h.openSecrets(t, org, id); got != [2]string{newest, previous} {
 		t.Fatalf("the client secrets are %q", got)
 	}
 }
 
-func TestPutConnection(t *testing.T) {
+func TestPutConnection_createsReplacesAndDeletes(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer))
-	if made.Discovery.TokenEndpoint != issuer.URL+"/token" || made.AuthMethod != "client_secret_basic" || made.Created.Unix() == 0 || !made.Enabled {
-		t.Fatalf("made %+v with %+v", made, made.Discovery)
+	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
+	if created.Discovery.TokenEndpoint != issuer.URL+"/token" || created.AuthMethod != "client_secret_basic" || created.Created.Unix() == 0 || !created.Enabled {
+		t.Fatalf("made %+v with %+v", created, created.Discovery)
 	}
-	h.wantSecrets(t, org, made.ID, "hush", "")
+	h.wantSecrets(t, org, created.ID, "hush", "")
 
-	kept := apitest.NewConnection(issuer)
-	kept.ClientSecret, kept.Enabled, kept.AuthMethod = "", new(false), "client_secret_post"
-	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, made.ID), kept)
-	got := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, made.ID))
-	if got.Enabled || got.AuthMethod != "client_secret_post" || got.Created != made.Created {
+	update := apitest.NewConnection(issuer)
+	update.ClientSecret, update.Enabled, update.AuthMethod = "", new(false), "client_secret_post"
+	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, created.ID), update)
+	got := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, created.ID))
+	if got.Enabled || got.AuthMethod != "client_secret_post" || got.Created != created.Created {
 		t.Fatalf("kept %+v", got)
 	}
-	h.wantSecrets(t, org, made.ID, "hush", "")
+	h.wantSecrets(t, org, created.ID, "hush", "")
 
-	if all := apitest.Run(t, h, api.Do.ListConnections, apitest.At(org)).Connections; len(all) != 1 {
+	if all := apitest.Run(t, h, api.Do.ListConnections, apitest.AsOperator(org)).Connections; len(all) != 1 {
 		t.Fatalf("listed %v", all)
 	}
-	apitest.Run(t, h, api.Do.DeleteConnection, apitest.At(org, made.ID))
-	apitest.WantRefusal(t, h, api.Do.DeleteConnection, apitest.At(org, made.ID), directory.KindNotFound, "")
-	apitest.WantRefusal(t, h, api.Do.GetConnection, apitest.At(org, made.ID), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.DeleteConnection, apitest.AsOperator(org, created.ID))
+	apitest.WantRejected(t, h, api.Do.DeleteConnection, apitest.AsOperator(org, created.ID), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.GetConnection, apitest.AsOperator(org, created.ID), directory.KindNotFound, "")
 }
 
-func TestAttack44_connectionKeepsNoSecretForAnother(t *testing.T) {
+func TestAttack44_connectionDoesNotReuseSecretForAnotherClient(t *testing.T) {
 	h, issuer, other := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer))
+	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
 	for name, change := range map[string]func(*api.NewConnection){
 		"another issuer":    func(f *api.NewConnection) { f.Issuer = other.URL },
 		"another client id": func(f *api.NewConnection) { f.ClientID = "other" },
@@ -78,41 +78,41 @@ func TestAttack44_connectionKeepsNoSecretForAnother(t *testing.T) {
 			f := apitest.NewConnection(issuer)
 			f.ClientSecret = ""
 			change(&f)
-			apitest.WantRefusal(t, h, api.Do.ReplaceConnection, apitest.At(org, made.ID), directory.KindInvalid, "client_secret", f)
+			apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, created.ID), directory.KindInvalid, "client_secret", f)
 			f.ClientSecret = "new"
-			apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, made.ID), f)
-			h.wantSecrets(t, org, made.ID, "new", "")
+			apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, created.ID), f)
+			h.wantSecrets(t, org, created.ID, "new", "")
 		})
 	}
 }
 
 // Of two connections each has its own domains, which stay with it whatever else is changed.
-func TestPutConnection_domains(t *testing.T) {
+func TestPutConnection_keepsDomainsExclusive(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	in := apitest.NewConnection(issuer)
 	in.Domains = []string{" Acme.Example", "acme.test"}
-	first := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), in)
+	first := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), in)
 	if !slices.Equal(first.Domains, []string{"acme.example", "acme.test"}) {
 		t.Fatalf("put %+v", first)
 	}
-	apitest.Run(t, h, api.Do.RotateSecret, apitest.At(org, first.ID), api.NewSecret{Secret: "newer"})
-	if got := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, first.ID)); len(got.Domains) != 2 {
+	apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOperator(org, first.ID), api.NewSecret{Secret: "newer"})
+	if got := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, first.ID)); len(got.Domains) != 2 {
 		t.Fatalf("rotated %+v", got)
 	}
 	in.ClientID, in.Domains = "second", []string{"acme.test"}
-	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindConflict, "domains", in)
+	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindConflict, "domains", in)
 	in.Enabled = new(false)
-	second := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), in)
+	second := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), in)
 	in.Enabled = new(true)
-	apitest.WantRefusal(t, h, api.Do.ReplaceConnection, apitest.At(org, second.ID), directory.KindConflict, "domains", in)
+	apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, second.ID), directory.KindConflict, "domains", in)
 }
 
-func TestPutConnection_refusals(t *testing.T) {
+func TestPutConnection_rejectsInvalidInput(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
-	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer))
-	asked := issuer.Asked()
+	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
+	requests := issuer.RequestCount()
 	for name, test := range map[string]struct {
 		change func(*api.NewConnection)
 		field  string
@@ -135,30 +135,30 @@ func TestPutConnection_refusals(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := apitest.NewConnection(issuer)
 			test.change(&f)
-			apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindInvalid, test.field, f)
+			apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindInvalid, test.field, f)
 		})
 	}
-	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At("nobody"), directory.KindNotFound, "", apitest.NewConnection(issuer))
-	apitest.WantRefusal(t, h, api.Do.ReplaceConnection, apitest.At(org, "nothing"), directory.KindNotFound, "", apitest.NewConnection(issuer))
-	apitest.WantRefusal(t, h, api.Do.ReplaceConnection, apitest.At(other, made.ID), directory.KindNotFound, "", apitest.NewConnection(issuer))
-	if issuer.Asked() != asked {
+	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator("nobody"), directory.KindNotFound, "", apitest.NewConnection(issuer))
+	apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, "nothing"), directory.KindNotFound, "", apitest.NewConnection(issuer))
+	apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(other, created.ID), directory.KindNotFound, "", apitest.NewConnection(issuer))
+	if issuer.RequestCount() != requests {
 		t.Fatal("the network was asked for a request that could be refused without it")
 	}
-	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(other), directory.KindConflict, "client_id", apitest.NewConnection(issuer))
+	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(other), directory.KindConflict, "client_id", apitest.NewConnection(issuer))
 	bare := apitest.NewConnection(issuer)
 	bare.ClientSecret = ""
-	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindInvalid, "client_secret", bare)
+	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindInvalid, "client_secret", bare)
 }
 
-func TestPutConnection_discovery(t *testing.T) {
+func TestPutConnection_validatesDiscoveryDocument(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	// inside is the issuer itself, at an address of this machine that nodes may not call.
-	inside := func(i *admintest.Issuer) string { return strings.Replace(i.URL, "127.0.0.1", "0.0.0.0", 1) }
+	// forbiddenURL is the issuer itself, at an address of this machine that nodes may not call.
+	forbiddenURL := func(i *admintest.Issuer) string { return strings.Replace(i.URL, "127.0.0.1", "0.0.0.0", 1) }
 	for name, test := range map[string]struct {
-		spoil func(*admintest.Issuer)
-		give  string // after the issuer's own URL
-		ok    bool
+		modify func(*admintest.Issuer)
+		suffix string // after the issuer's own URL
+		ok     bool
 	}{
 		"trailing slash given": {func(*admintest.Issuer) {}, "/", true},
 		"trailing slash there": {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/") }, "", true},
@@ -170,41 +170,41 @@ func TestPutConnection_discovery(t *testing.T) {
 		"no token endpoint":    {func(i *admintest.Issuer) { i.Set("token_endpoint", nil) }, "", false},
 		"script endpoint":      {func(i *admintest.Issuer) { i.Set("authorization_endpoint", "javascript:alert(1)") }, "", false},
 		"relative keys":        {func(i *admintest.Issuer) { i.Set("jwks_uri", "/keys") }, "", false},
-		"token inside":         {func(i *admintest.Issuer) { i.Set("token_endpoint", inside(i)+"/token") }, "", false},
-		"keys inside":          {func(i *admintest.Issuer) { i.Set("jwks_uri", inside(i)+"/keys") }, "", false},
-		"userinfo inside":      {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", inside(i)+"/me") }, "", false},
+		"token inside":         {func(i *admintest.Issuer) { i.Set("token_endpoint", forbiddenURL(i)+"/token") }, "", false},
+		"keys inside":          {func(i *admintest.Issuer) { i.Set("jwks_uri", forbiddenURL(i)+"/keys") }, "", false},
+		"userinfo inside":      {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", forbiddenURL(i)+"/me") }, "", false},
 		"odd userinfo":         {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", "ftp://x/") }, "", false},
 		"too large":            {func(i *admintest.Issuer) { i.Set("padding", strings.Repeat("x", 70<<10)) }, "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			issuer := admintest.NewIssuer(t)
-			test.spoil(issuer)
+			test.modify(issuer)
 			f := apitest.NewConnection(issuer)
-			f.Issuer += test.give
+			f.Issuer += test.suffix
 			if !test.ok {
-				apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindInvalid, "issuer", f)
+				apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindInvalid, "issuer", f)
 				return
 			}
-			if made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), f); made.Issuer != made.Discovery.Issuer {
-				t.Fatalf("made %+v with %+v", made, made.Discovery)
+			if created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), f); created.Issuer != created.Discovery.Issuer {
+				t.Fatalf("made %+v with %+v", created, created.Discovery)
 			}
 		})
 	}
 }
 
-// TestPutConnection_members: a text in place of a list is a list of one; of a member that cannot be read the name is said.
-func TestPutConnection_members(t *testing.T) {
+// TestPutConnection_parsesDiscoveryLists: a text in place of a list is a list of one; of a member that cannot be read the name is said.
+func TestPutConnection_parsesDiscoveryLists(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	issuer.Set("token_endpoint_auth_methods_supported", "client_secret_basic")
-	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer))
-	if !slices.Equal(made.Discovery.AuthMethods, []string{"client_secret_basic"}) {
-		t.Fatalf("%+v", made.Discovery)
+	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
+	if !slices.Equal(created.Discovery.AuthMethods, []string{"client_secret_basic"}) {
+		t.Fatalf("%+v", created.Discovery)
 	}
 	issuer.Set("token_endpoint_auth_methods_supported", 7)
-	words := apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindInvalid, "issuer", apitest.NewConnection(issuer))
-	if !strings.Contains(words, "token_endpoint_auth_methods_supported has the wrong type") {
-		t.Error(words)
+	msg := apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindInvalid, "issuer", apitest.NewConnection(issuer))
+	if !strings.Contains(msg, "token_endpoint_auth_methods_supported has the wrong type") {
+		t.Error(msg)
 	}
 }
 
@@ -214,63 +214,63 @@ func TestAttack39_discoveryRedirects(t *testing.T) {
 	t.Cleanup(server.Close)
 	f := apitest.NewConnection(issuer)
 	f.Issuer = server.URL
-	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(h.CreateOrganization(t, "acme")), directory.KindInvalid, "issuer", f)
-	if issuer.Asked() != 0 {
+	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(h.CreateOrganization(t, "acme")), directory.KindInvalid, "issuer", f)
+	if issuer.RequestCount() != 0 {
 		t.Fatal("the redirect was followed")
 	}
 }
 
-func TestPutConnection_choices(t *testing.T) {
+func TestPutConnection_storesOptionalSettings(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	f := apitest.NewConnection(issuer)
-	ends := time.Now().Add(90 * 24 * time.Hour).Truncate(time.Second)
-	f.Issuer, f.SecretExpires = "  "+issuer.URL+"/.well-known/openid-configuration ", &ends
+	expires := time.Now().Add(90 * 24 * time.Hour).Truncate(time.Second)
+	f.Issuer, f.SecretExpires = "  "+issuer.URL+"/.well-known/openid-configuration ", &expires
 	f.ResponseMode, f.Prompt, f.MaxAge, f.ACRValues = "form_post", "login", 3600, []string{"phr"}
 	f.SharedRedirect, f.TrustSharedCallback, f.JustInTime = true, true, true
-	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), f).ID
-	got := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, id))
-	if got.Issuer != issuer.URL || !got.SecretExpires.Equal(ends) || got.ResponseMode != "form_post" ||
+	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), f).ID
+	got := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, id))
+	if got.Issuer != issuer.URL || !got.SecretExpires.Equal(expires) || got.ResponseMode != "form_post" ||
 		got.Prompt != "login" || got.MaxAge != 3600 || !slices.Equal(got.ACRValues, []string{"phr"}) || !got.SharedRedirect || !got.JustInTime {
 		t.Fatalf("got %+v", got)
 	}
 	f.ClientSecret, f.SecretExpires = "", nil
-	if kept := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, id), f); !kept.SecretExpires.Equal(ends) {
-		t.Fatalf("the end of a kept secret is %v", kept.SecretExpires)
+	if updated := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, id), f); !updated.SecretExpires.Equal(expires) {
+		t.Fatalf("the end of a kept secret is %v", updated.SecretExpires)
 	}
 	f.AuthMethod = "private_key_jwt"
-	if with := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, id), f); with.SecretExpires != nil {
-		t.Fatalf("with a key of ours there is %+v", with)
+	if updated := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, id), f); updated.SecretExpires != nil {
+		t.Fatalf("with a key of ours there is %+v", updated)
 	}
 	h.wantSecrets(t, org, id, "", "")
-	apitest.WantRefusal(t, h, api.Do.RotateSecret, apitest.At(org, id), directory.KindConflict, "", api.NewSecret{Secret: "x"})
+	apitest.WantRejected(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id), directory.KindConflict, "", api.NewSecret{Secret: "x"})
 }
 
 func TestRotateSecret(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
-	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer)).ID
-	ends := time.Now().Add(time.Hour).Truncate(time.Second)
-	if rotated := apitest.Run(t, h, api.Do.RotateSecret, apitest.At(org, id), api.NewSecret{Secret: "newer", Expires: &ends}); !rotated.Rotating || !rotated.SecretExpires.Equal(ends) {
+	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer)).ID
+	expires := time.Now().Add(time.Hour).Truncate(time.Second)
+	if rotated := apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id), api.NewSecret{Secret: "newer", Expires: &expires}); !rotated.Rotating || !rotated.SecretExpires.Equal(expires) {
 		t.Fatalf("rotated %+v", rotated)
 	}
 	h.wantSecrets(t, org, id, "newer", "hush")
-	kept := apitest.NewConnection(issuer)
-	kept.ClientSecret = ""
-	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, id), kept)
+	update := apitest.NewConnection(issuer)
+	update.ClientSecret = ""
+	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, id), update)
 	h.wantSecrets(t, org, id, "newer", "hush")
-	if again := apitest.Run(t, h, api.Do.RotateSecret, apitest.At(org, id), api.NewSecret{Secret: "newer"}); again.SecretExpires != nil {
-		t.Fatalf("the same again: %+v", again)
+	if repeated := apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id), api.NewSecret{Secret: "newer"}); repeated.SecretExpires != nil {
+		t.Fatalf("the same again: %+v", repeated)
 	}
 	h.wantSecrets(t, org, id, "newer", "hush")
 	third := api.NewSecret{Secret: "third"}
-	apitest.WantRefusal(t, h, api.Do.RotateSecret, apitest.At(org, id), directory.KindConflict, "", third)
+	apitest.WantRejected(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id), directory.KindConflict, "", third)
 	third.ReplaceNewest = true
-	apitest.Run(t, h, api.Do.RotateSecret, apitest.At(org, id), third)
+	apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id), third)
 	h.wantSecrets(t, org, id, "third", "hush")
-	apitest.Run(t, h, api.Do.DropPreviousSecret, apitest.At(org, id))
+	apitest.Run(t, h, api.Do.DropPreviousSecret, apitest.AsOperator(org, id))
 	h.wantSecrets(t, org, id, "third", "")
-	apitest.WantRefusal(t, h, api.Do.DropPreviousSecret, apitest.At(org, id), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.DropPreviousSecret, apitest.AsOperator(org, id), directory.KindNotFound, "")
 	past := time.Now().Add(-time.Hour)
 	for name, test := range map[string]struct {
 		org   string
@@ -284,51 +284,51 @@ func TestRotateSecret(t *testing.T) {
 		"of another":   {other, api.NewSecret{Secret: "x"}, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.WantRefusal(t, h, api.Do.RotateSecret, apitest.At(test.org, id), test.kind, test.field, test.in)
+			apitest.WantRejected(t, h, api.Do.RotateSecret, apitest.AsOperator(test.org, id), test.kind, test.field, test.in)
 		})
 	}
 }
 
 // Of rotations at once one counts, and the others are told so: no secret is lost.
-func TestRotateSecret_atOnce(t *testing.T) {
+func TestRotateSecret_onlyOneConcurrentRotationSucceeds(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), apitest.NewConnection(issuer)).ID
+	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer)).ID
 	var group sync.WaitGroup
 	errs := make([]error, 4)
 	for i := range errs {
 		group.Go(func() {
-			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.RotateSecret, apitest.At(org, id), api.NewSecret{Secret: "new " + api.Secret(rune('a'+i))})
+			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.RotateSecret, apitest.AsOperator(org, id), api.NewSecret{Secret: "new " + api.Secret(rune('a'+i))})
 		})
 	}
 	group.Wait()
-	counted := 0
+	succeeded := 0
 	for _, err := range errs {
 		switch directory.KindOf(err) {
 		case 0:
-			counted++
+			succeeded++
 		case directory.KindConflict, directory.KindUnavailable:
 		default:
 			t.Fatal(err)
 		}
 	}
-	if got := h.secrets(t, org, id); counted != 1 || !strings.HasPrefix(got[0], "new ") || got[1] != "hush" {
-		t.Fatalf("%d rotations counted, and the secrets are %q", counted, got)
+	if got := h.openSecrets(t, org, id); succeeded != 1 || !strings.HasPrefix(got[0], "new ") || got[1] != "hush" {
+		t.Fatalf("%d rotations counted, and the secrets are %q", succeeded, got)
 	}
 }
 
-func TestDiscovery_warnings(t *testing.T) {
+func TestDiscovery_warnsAboutUnsupportedSettings(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	whole := func(i *admintest.Issuer) {
+	setDefaults := func(i *admintest.Issuer) {
 		i.Set("code_challenge_methods_supported", []string{"plain", "S256"})
 		i.Set("authorization_response_iss_parameter_supported", true)
 		i.Set("token_endpoint_auth_methods_supported", []string{"client_secret_basic", "private_key_jwt"})
 	}
 	for name, test := range map[string]struct {
-		issuer func(*admintest.Issuer)
-		choose func(*api.NewConnection)
-		want   []string
+		issuer    func(*admintest.Issuer)
+		configure func(*api.NewConnection)
+		want      []string
 	}{
 		"none":           {func(*admintest.Issuer) {}, func(*api.NewConnection) {}, nil},
 		"no S256":        {func(i *admintest.Issuer) { i.Set("code_challenge_methods_supported", nil) }, func(*api.NewConnection) {}, []string{"no_s256"}},
@@ -348,11 +348,11 @@ func TestDiscovery_warnings(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			issuer := admintest.NewIssuer(t)
-			whole(issuer)
+			setDefaults(issuer)
 			test.issuer(issuer)
 			f := apitest.NewConnection(issuer)
-			test.choose(&f)
-			discovery := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), f).Discovery
+			test.configure(&f)
+			discovery := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), f).Discovery
 			var codes []string
 			for _, warning := range discovery.Warnings {
 				codes = append(codes, warning.Code)
@@ -372,17 +372,17 @@ func TestDiscovery_warnings(t *testing.T) {
 	}
 }
 
-// TestTyped_clientAndSecret: blanks that were copied along would fail every sign-in.
-func TestTyped_clientAndSecret(t *testing.T) {
+// TestPutConnection_trimsClientIDAndSecret: blanks that were copied along would fail every sign-in.
+func TestPutConnection_trimsClientIDAndSecret(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	in := apitest.NewConnection(issuer)
 	in.ClientID, in.ClientSecret = " domicile\t", "\ufeffhush \u200b\r\n"
-	made := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), in)
-	if made.ClientID != "domicile" {
-		t.Fatalf("%+v", made)
+	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), in)
+	if created.ClientID != "domicile" {
+		t.Fatalf("%+v", created)
 	}
-	apitest.Run(t, h, api.Do.RotateSecret, apitest.At(org, made.ID), api.NewSecret{Secret: " new er "})
-	h.wantSecrets(t, org, made.ID, "new er", "hush")
-	apitest.WantRefusal(t, h, api.Do.RotateSecret, apitest.At(org, made.ID), directory.KindInvalid, "client_secret", api.NewSecret{Secret: " \n"})
+	apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOperator(org, created.ID), api.NewSecret{Secret: " new er "})
+	h.wantSecrets(t, org, created.ID, "new er", "hush")
+	apitest.WantRejected(t, h, api.Do.RotateSecret, apitest.AsOperator(org, created.ID), directory.KindInvalid, "client_secret", api.NewSecret{Secret: " \n"})
 }

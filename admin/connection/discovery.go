@@ -25,17 +25,17 @@ const (
 // provider, read as providers write it.
 type metadata struct {
 	api.Metadata
-	SigningAlgorithms directory.Texts `json:"id_token_signing_alg_values_supported"`
-	AuthMethods       directory.Texts `json:"token_endpoint_auth_methods_supported"`
-	ResponseModes     directory.Texts `json:"response_modes_supported"`
-	ChallengeMethods  directory.Texts `json:"code_challenge_methods_supported"`
+	SigningAlgorithms directory.StringList `json:"id_token_signing_alg_values_supported"`
+	AuthMethods       directory.StringList `json:"token_endpoint_auth_methods_supported"`
+	ResponseModes     directory.StringList `json:"response_modes_supported"`
+	ChallengeMethods  directory.StringList `json:"code_challenge_methods_supported"`
 }
 
 const wellKnown = "/.well-known/openid-configuration"
 
-// AuthorityOf returns the authority that somebody wrote down, without the space around it, and without the path of the
+// NormalizeAuthority returns the authority that somebody wrote down, without the space around it, and without the path of the
 // discovery document where its address was pasted.
-func AuthorityOf(text string) string {
+func NormalizeAuthority(text string) string {
 	text = strings.TrimSpace(text)
 	return strings.TrimSuffix(strings.TrimSuffix(text, "/"), wellKnown)
 }
@@ -45,62 +45,62 @@ func AuthorityOf(text string) string {
 func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery, error) {
 	var d metadata
 	if err := s.deps.Egress.GetJSON(ctx, directory.DiscoveryURL(r.Issuer), maxDiscovery, &d); err != nil {
-		refusal := directory.Errorf(directory.KindInvalid, "issuer", "the issuer's discovery document could not be read: %s", err)
-		refusal.Err = fmt.Errorf("discover: %w", err)
-		return nil, refusal
+		invalid := directory.Errorf(directory.KindInvalid, "issuer", "the issuer's discovery document could not be read: %s", err)
+		invalid.Err = fmt.Errorf("discover: %w", err)
+		return nil, invalid
 	}
 	authority := r.Issuer
-	issuer, err := directory.AdoptIssuer(authority, d.Issuer)
+	issuer, err := directory.ResolveIssuer(authority, d.Issuer)
 	if err != nil {
 		return nil, err
 	}
 	if err := d.validate(strings.HasPrefix(authority, "http://")); err != nil {
 		return nil, err
 	}
-	if err := s.reaches(ctx, &d); err != nil {
+	if err := s.checkEndpointsAllowed(ctx, &d); err != nil {
 		return nil, err
 	}
 	r.Issuer = issuer
 	r.NamesIssuer = r.SharedRedirect && d.SendsIssuer
-	for _, list := range []*directory.Texts{&d.SigningAlgorithms, &d.AuthMethods, &d.ResponseModes, &d.ChallengeMethods} {
-		*list = clipped(*list)
+	for _, list := range []*directory.StringList{&d.SigningAlgorithms, &d.AuthMethods, &d.ResponseModes, &d.ChallengeMethods} {
+		*list = truncateList(*list)
 	}
 	d.Metadata.SigningAlgorithms, d.Metadata.AuthMethods = d.SigningAlgorithms, d.AuthMethods
 	d.Metadata.ResponseModes, d.Metadata.ChallengeMethods = d.ResponseModes, d.ChallengeMethods
 	return &api.Discovery{Metadata: d.Metadata, Warnings: d.warnings(authority, &r.ConnectionSettings)}, nil
 }
 
-// reaches wants the endpoints that a node calls at addresses that it may call. One whose host cannot be found now may be there
+// checkEndpointsAllowed wants the endpoints that a node calls at addresses that it may call. One whose host cannot be found now may be there
 // when somebody signs in.
-func (s *Service) reaches(ctx context.Context, d *metadata) error {
+func (s *Service) checkEndpointsAllowed(ctx context.Context, d *metadata) error {
 	for _, e := range []struct{ name, url string }{
 		{"token_endpoint", d.TokenEndpoint}, {"jwks_uri", d.JWKSURI}, {"userinfo_endpoint", d.UserinfoEndpoint},
 	} {
 		if e.url == "" {
 			continue
 		}
-		err := s.deps.Egress.Permits(ctx, e.url)
+		err := s.deps.Egress.ValidateURL(ctx, e.url)
 		if errors.Is(err, egress.ErrRefusedAddress) || errors.Is(err, egress.ErrRefusedURL) {
-			refusal := directory.Errorf(directory.KindInvalid, "issuer", "the %s of the discovery document cannot be used: %s", e.name, err)
-			refusal.Err = err
-			return refusal
+			invalid := directory.Errorf(directory.KindInvalid, "issuer", "the %s of the discovery document cannot be used: %s", e.name, err)
+			invalid.Err = err
+			return invalid
 		}
 	}
 	return nil
 }
 
-// clipped bounds a list that an identity provider wrote.
-func clipped(list []string) []string {
+// truncateList bounds a list that an identity provider wrote.
+func truncateList(list []string) []string {
 	list = slices.Clone(list[:min(len(list), maxListed)])
 	for i := range list {
-		list[i] = directory.Cut(list[i], maxListedLen)
+		list[i] = directory.Truncate(list[i], maxListedLen)
 	}
 	return list
 }
 
 // validate wants the three endpoints that a sign-in needs, over https unless the issuer itself is not (which egress allows
 // in development only).
-func (d *metadata) validate(plain bool) error {
+func (d *metadata) validate(allowHTTP bool) error {
 	endpoints := []struct {
 		name, url string
 		optional  bool
@@ -116,7 +116,7 @@ func (d *metadata) validate(plain bool) error {
 			continue
 		}
 		u, err := url.Parse(e.url)
-		if err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.Scheme != "https" && !(plain && u.Scheme == "http") {
+		if err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.Scheme != "https" && !(allowHTTP && u.Scheme == "http") {
 			return directory.Errorf(directory.KindInvalid, "issuer", "the discovery document has no usable %s", e.name)
 		}
 	}
@@ -130,7 +130,7 @@ var signingAlgorithms = []string{
 
 // warnings compares what a provider offers with what was chosen. What a document does not say is what the standard says it
 // means (Discovery 1.0 §3, RFC 8414 §2).
-func (d *metadata) warnings(authority string, chosen *directory.ConnectionSettings) []api.Warning {
+func (d *metadata) warnings(authority string, settings *directory.ConnectionSettings) []api.Warning {
 	methods, modes := d.AuthMethods, d.ResponseModes
 	if len(methods) == 0 {
 		methods = []string{string(directory.AuthBasic)}
@@ -138,33 +138,33 @@ func (d *metadata) warnings(authority string, chosen *directory.ConnectionSettin
 	if len(modes) == 0 {
 		modes = []string{"query", "fragment"}
 	}
-	known := func(algorithm string) bool { return slices.Contains(signingAlgorithms, algorithm) }
-	profile := idp.Of(d.Issuer)
+	isSupported := func(algorithm string) bool { return slices.Contains(signingAlgorithms, algorithm) }
+	profile := idp.ByIssuer(d.Issuer)
 	warnings := []api.Warning{}
 	for _, w := range []struct {
-		holds bool
+		applies bool
 		api.Warning
 	}{
 		{strings.TrimSuffix(authority, "/") != strings.TrimSuffix(d.Issuer, "/"), api.Warning{Code: "issuer_adopted",
-			Message: message.New("The provider calls itself %s; that is what is stored.", directory.Cut(d.Issuer, maxIssuer))}},
-		{chosen.SharedRedirect && !d.SendsIssuer, api.Warning{Code: "shared_redirect_without_iss",
+			Message: message.New("The provider calls itself %s; that is what is stored.", directory.Truncate(d.Issuer, maxIssuer))}},
+		{settings.SharedRedirect && !d.SendsIssuer, api.Warning{Code: "shared_redirect_without_iss",
 			Message: message.New("The shared redirect address is chosen, but the provider does not say who it is in its answers (RFC 9207). " +
 				"Register the connection's own redirect address instead, unless the reviewer trusts the provider.")}},
 		{!slices.Contains(d.ChallengeMethods, "S256"), api.Warning{Code: "no_s256",
 			Message: message.New("The provider does not say that it supports PKCE with S256. It is sent anyway; older providers ignore it.")}},
-		{!slices.ContainsFunc(d.SigningAlgorithms, known), api.Warning{Code: "no_known_algorithm",
+		{!slices.ContainsFunc(d.SigningAlgorithms, isSupported), api.Warning{Code: "no_known_algorithm",
 			Message: message.New("The provider names no algorithm for ID tokens that is accepted here: %s.", strings.Join(signingAlgorithms, ", "))}},
-		{!slices.Contains(methods, string(chosen.AuthMethod)), api.Warning{Code: "auth_method_not_offered",
-			Message: message.New("The provider does not offer %s, but %s.", chosen.AuthMethod, strings.Join(methods, ", "))}},
-		{chosen.ResponseMode == directory.ResponseFormPost && !slices.Contains(modes, "form_post"), api.Warning{Code: "form_post_not_offered",
+		{!slices.Contains(methods, string(settings.AuthMethod)), api.Warning{Code: "auth_method_not_offered",
+			Message: message.New("The provider does not offer %s, but %s.", settings.AuthMethod, strings.Join(methods, ", "))}},
+		{settings.ResponseMode == directory.ResponseFormPost && !slices.Contains(modes, "form_post"), api.Warning{Code: "form_post_not_offered",
 			Message: message.New("The provider does not say that it supports the response mode form_post.")}},
-		{chosen.Prompt == "login" && profile.NoPromptLogin, api.Warning{Code: "prompt_login_not_taken",
+		{settings.Prompt == "login" && profile.NoPromptLogin, api.Warning{Code: "prompt_login_not_taken",
 			Message: message.New("The provider does not take the prompt login. It is sent select_account instead, which asks for the account and not for " +
 				"the password.")}},
 		{directory.IsEntraV1(d.Issuer), api.Warning{Code: "entra_v1",
 			Message: message.New("This is version 1.0 of Microsoft Entra ID. Its version 2.0 is at the same tenant's address with /v2.0 at the end.")}},
 	} {
-		if w.holds {
+		if w.applies {
 			w.Detail = w.Message.String()
 			warnings = append(warnings, w.Warning)
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // Who chooses what a provider does not take is told so.
-func TestWarnings_promptLogin(t *testing.T) {
+func TestWarnings_reportsUnsupportedPromptLogin(t *testing.T) {
 	for _, test := range []struct {
 		issuer, prompt string
 		want           bool
@@ -30,21 +30,21 @@ func TestWarnings_promptLogin(t *testing.T) {
 }
 
 // An authority for the people of every organization is refused before anybody is asked.
-func TestRegistration_manyTenants(t *testing.T) {
+func TestRegistration_rejectsMultiTenantIssuer(t *testing.T) {
 	r := registration{Issuer: "https://login.microsoftonline.com/common/v2.0", ClientID: "client"}
-	if e, ok := errors.AsType[*directory.Error](r.complete(time.Now())); !ok || e.Kind != directory.KindInvalid || e.Field != "issuer" {
+	if e, ok := errors.AsType[*directory.Error](r.normalizeAndValidate(time.Now())); !ok || e.Kind != directory.KindInvalid || e.Field != "issuer" {
 		t.Errorf("answered %v", e)
 	}
 }
 
-func TestAuthorityOf(t *testing.T) {
+func TestNormalizeAuthority(t *testing.T) {
 	for text, want := range map[string]string{
 		"https://a.example": "https://a.example", " https://a.example/ ": "https://a.example",
 		"https://a.example/.well-known/openid-configuration":         "https://a.example",
 		"https://a.example/tenant/.well-known/openid-configuration/": "https://a.example/tenant",
 		"": "",
 	} {
-		if got := AuthorityOf(text); got != want {
+		if got := NormalizeAuthority(text); got != want {
 			t.Errorf("%q is read as %q, want %q", text, got, want)
 		}
 	}

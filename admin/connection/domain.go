@@ -21,11 +21,11 @@ import (
 const (
 	challengeBytes  = 32
 	challengePrefix = "domicile-verification="
-	// maxProvable leaves room for the label of the challenge in a name of at most 253 characters.
-	maxProvable = 230
+	// maxDomainLength leaves room for the label of the challenge in a name of at most 253 characters.
+	maxDomainLength = 230
 
-	rechecksAtOnce = 8
-	recheckActor   = "domain recheck"
+	maxConcurrentRechecks = 8
+	recheckActor          = "domain recheck"
 )
 
 // claimed is a domain of an organization, or one that it wants to be its own.
@@ -52,19 +52,19 @@ func (c *domainClaim) state() string {
 	}
 }
 
-func (c *domainClaim) show() api.Domain {
-	shown := api.Domain{Name: c.name, State: c.state(), Belongs: c.belongs}
+func (c *domainClaim) toAPI() api.Domain {
+	resp := api.Domain{Name: c.name, State: c.state(), Belongs: c.belongs}
 	if c.Domain == nil {
-		return shown
+		return resp
 	}
-	shown.Record = &api.DomainRecord{Type: "TXT", Name: directory.ChallengeName(c.name), Value: challengePrefix + c.Challenge}
-	shown.Claimed, shown.Verified = c.Created.UTCOrNil(), c.Verified.UTCOrNil()
-	shown.Checked, shown.Missing = c.Checked.UTCOrNil(), c.Missing.UTCOrNil()
-	return shown
+	resp.Record = &api.DomainRecord{Type: "TXT", Name: directory.ChallengeName(c.name), Value: challengePrefix + c.Challenge}
+	resp.Claimed, resp.Verified = c.Created.UTCOrNil(), c.Verified.UTCOrNil()
+	resp.Checked, resp.Missing = c.Checked.UTCOrNil(), c.Missing.UTCOrNil()
+	return resp
 }
 
 // listDomains returns an organization's domains and claims, by name. Errors: KindNotFound.
-func (s *Service) listDomains(_ context.Context, _ api.At, o *state.Organization, _ api.None) (api.Domains, error) {
+func (s *Service) listDomains(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.Domains, error) {
 	var names []string
 	for domain := range o.Domains() {
 		names = append(names, domain.Name)
@@ -76,33 +76,33 @@ func (s *Service) listDomains(_ context.Context, _ api.At, o *state.Organization
 	}
 	slices.Sort(names)
 	return api.Domains{Domains: collections.Map(names, func(name string) api.Domain {
-		claim := domainClaimOf(o, name)
-		return claim.show()
+		claim := newDomainClaim(o, name)
+		return claim.toAPI()
 	})}, nil
 }
 
-func domainClaimOf(o *state.Organization, name string) domainClaim {
+func newDomainClaim(o *state.Organization, name string) domainClaim {
 	domain, _ := o.Domain(name)
 	return domainClaim{Domain: domain, name: name, belongs: slices.Contains(o.Record().Domains, name)}
 }
 
 // getDomain finds a domain or claim of an organization. Errors: KindNotFound.
-func (s *Service) getDomain(ctx context.Context, at api.At, _ api.None) (api.Domain, error) {
-	claim, err := s.domainClaim(ctx, at)
+func (s *Service) getDomain(ctx context.Context, call api.Call, _ api.None) (api.Domain, error) {
+	claim, err := s.findDomainClaim(ctx, call)
 	if err != nil {
 		return api.Domain{}, err
 	}
-	return claim.show(), nil
+	return claim.toAPI(), nil
 }
 
-func (s *Service) domainClaim(ctx context.Context, at api.At) (domainClaim, error) {
-	o, err := s.Organization(ctx, at)
+func (s *Service) findDomainClaim(ctx context.Context, call api.Call) (domainClaim, error) {
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return domainClaim{}, err
 	}
-	claim := domainClaimOf(o, at.ID)
+	claim := newDomainClaim(o, call.ID)
 	if claim.Domain == nil && !claim.belongs {
-		return domainClaim{}, noDomain(at.ID)
+		return domainClaim{}, domainNotFoundError(call.ID)
 	}
 	return claim, nil
 }
@@ -110,48 +110,48 @@ func (s *Service) domainClaim(ctx context.Context, at api.At) (domainClaim, erro
 // claimDomain begins the proof of a domain: the answer says which TXT record has to be made. One that is claimed already
 // keeps its record. Errors: KindInvalid for what nobody can own or prove, KindNotFound, KindConflict when it is another
 // organization's, KindTooLarge.
-func (s *Service) claimDomain(ctx context.Context, at api.At, in api.NewDomain) (api.Domain, error) {
-	at.ID = input.FoldDomain(in.Name)
-	if err := provable("name", at.ID); err != nil {
+func (s *Service) claimDomain(ctx context.Context, call api.Call, in api.NewDomain) (api.Domain, error) {
+	call.ID = input.FoldDomain(in.Name)
+	if err := validateClaimable("name", call.ID); err != nil {
 		return api.Domain{}, err
 	}
-	o, err := s.Organization(ctx, at)
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.Domain{}, err
 	}
-	if domain, ok := o.Domain(at.ID); !ok || domain.State == directory.DomainLost {
-		if err := s.proposeDomainClaim(ctx, at, at.ID); err != nil {
+	if domain, ok := o.Domain(call.ID); !ok || domain.State == directory.DomainLost {
+		if err := s.proposeDomainClaim(ctx, call, call.ID); err != nil {
 			return api.Domain{}, err
 		}
 	}
-	return s.getDomain(ctx, at, api.None{})
+	return s.getDomain(ctx, call, api.None{})
 }
 
-func (s *Service) proposeDomainClaim(ctx context.Context, at api.At, name string) error {
-	_, err := s.Propose(ctx, at, &command.PutDomain{Name: name, Challenge: seal.RandomWord(challengeBytes)})
-	return explainTaken(err, "name")
+func (s *Service) proposeDomainClaim(ctx context.Context, call api.Call, name string) error {
+	_, err := s.Propose(ctx, call, &command.PutDomain{Name: name, Challenge: seal.RandomBase32(challengeBytes)})
+	return explainDomainConflict(err, "name")
 }
 
 // claimDomains claims those domains that the organization neither has nor claims.
-func (s *Service) claimDomains(ctx context.Context, at api.At, names []string) error {
-	o, err := s.Organization(ctx, at)
+func (s *Service) claimDomains(ctx context.Context, call api.Call, names []string) error {
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		claim := domainClaimOf(o, name)
+		claim := newDomainClaim(o, name)
 		if claim.belongs || claim.Domain != nil && claim.State == directory.DomainPending {
 			continue
 		}
-		if err := s.proposeDomainClaim(ctx, at, name); err != nil {
-			return explainTaken(err, "domains")
+		if err := s.proposeDomainClaim(ctx, call, name); err != nil {
+			return explainDomainConflict(err, "domains")
 		}
 	}
 	return nil
 }
 
-// explainTaken says, about a field, what to do about a domain that another organization has.
-func explainTaken(err error, field string) error {
+// explainDomainConflict says, about a field, what to do about a domain that another organization has.
+func explainDomainConflict(err error, field string) error {
 	if e, ok := errors.AsType[*directory.Error](err); ok && e.Kind == directory.KindConflict {
 		return directory.Errorf(directory.KindConflict, field,
 			"another organization of this region has proved this domain; the operator of the service can help")
@@ -159,30 +159,30 @@ func explainTaken(err error, field string) error {
 	return err
 }
 
-// provable refuses names that no organization can have to itself, or that cannot be proved.
-func provable(field, name string) error {
-	if directory.ValidateDomain(name) != nil || len(name) > maxProvable {
+// validateClaimable refuses names that no organization can have to itself, or that cannot be proved.
+func validateClaimable(field, name string) error {
+	if directory.ValidateDomain(name) != nil || len(name) > maxDomainLength {
 		return directory.Errorf(directory.KindInvalid, field,
-			"%q is not a domain name in its ASCII form, like acme.example or xn--bcher-kva.example", directory.Cut(name, maxProvable))
+			"%q is not a domain name in its ASCII form, like acme.example or xn--bcher-kva.example", directory.Truncate(name, maxDomainLength))
 	}
 	if ascii, err := idna.Lookup.ToASCII(name); err != nil || ascii != name {
 		return directory.Errorf(directory.KindInvalid, field, "%q is not a domain name in its ASCII form (IDNA A-labels)", name)
 	}
-	own, err := publicsuffix.EffectiveTLDPlusOne(name)
+	registrable, err := publicsuffix.EffectiveTLDPlusOne(name)
 	if err != nil {
 		return directory.Errorf(directory.KindInvalid, field, "%q is a public suffix: names below it belong to others", name)
 	}
-	if IsFreeMail(own) {
+	if IsPublicEmailDomain(registrable) {
 		return directory.Errorf(directory.KindInvalid, field, "%q is of a mail service that is open to everybody", name)
 	}
 	return nil
 }
 
-// IsFreeMail reports whether a registrable domain belongs to a public email service.
-func IsFreeMail(domain string) bool { return slices.Contains(freeMail, domain) }
+// IsPublicEmailDomain reports whether a registrable domain belongs to a public email service.
+func IsPublicEmailDomain(domain string) bool { return slices.Contains(publicEmailDomains, domain) }
 
-// freeMail are mail services that give addresses to everybody: the owner of such a domain is not authoritative for their addresses.
-var freeMail = []string{
+// publicEmailDomains are mail services that give addresses to everybody: the owner of such a domain is not authoritative for their addresses.
+var publicEmailDomains = []string{
 	"126.com", "163.com", "aol.com", "daum.net", "fastmail.com", "free.fr", "freenet.de", "gmail.com", "gmx.at", "gmx.ch", "gmx.com",
 	"gmx.de", "gmx.net", "googlemail.com", "hanmail.net", "hey.com", "hotmail.co.uk", "hotmail.com", "hotmail.fr", "icloud.com",
 	"laposte.net", "libero.it", "live.com", "mac.com", "mail.com", "mail.ru", "me.com", "msn.com", "naver.com", "orange.fr",
@@ -193,34 +193,34 @@ var freeMail = []string{
 
 // verifyDomain looks for the record of a claim now, and notes what it found. Errors: KindNotFound, also for a domain that
 // was never claimed, KindConflict when another organization proved it first.
-func (s *Service) verifyDomain(ctx context.Context, at api.At, o *state.Organization, _ api.None) (api.Domain, error) {
-	domain, ok := o.Domain(at.ID)
+func (s *Service) verifyDomain(ctx context.Context, call api.Call, o *state.Organization, _ api.None) (api.Domain, error) {
+	domain, ok := o.Domain(call.ID)
 	if !ok {
-		return api.Domain{}, noDomain(at.ID)
+		return api.Domain{}, domainNotFoundError(call.ID)
 	}
-	check, err := s.check(ctx, at, domain)
+	result, err := s.checkDNS(ctx, call, domain)
 	if err != nil {
-		return api.Domain{}, explainTaken(err, "name")
+		return api.Domain{}, explainDomainConflict(err, "name")
 	}
-	if check.Outcome == checkMissing {
-		s.lookElsewhere(ctx, domain, &check)
+	if result.Outcome == checkMissing {
+		s.findMisplacedRecord(ctx, domain, &result)
 	}
-	shown, err := s.getDomain(ctx, at, api.None{})
-	shown.Look = &check
-	return shown, err
+	resp, err := s.getDomain(ctx, call, api.None{})
+	resp.Look = &result
+	return resp, err
 }
 
 // deleteDomain gives up a domain that the organization claimed or proved. Errors: KindNotFound, KindConflict for one that
 // the operator gave.
-func (s *Service) deleteDomain(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	claim, err := s.domainClaim(ctx, at)
+func (s *Service) deleteDomain(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	claim, err := s.findDomainClaim(ctx, call)
 	if err != nil {
 		return api.None{}, err
 	}
 	if claim.Domain == nil {
 		return api.None{}, directory.Errorf(directory.KindConflict, "", "the operator of the service assigned this domain; only they can remove it")
 	}
-	_, err = s.Propose(ctx, at, &command.DeleteDomain{Name: at.ID})
+	_, err = s.Propose(ctx, call, &command.DeleteDomain{Name: call.ID})
 	return api.None{}, err
 }
 
@@ -232,24 +232,24 @@ func (s *Service) RecheckDomains(ctx context.Context) error {
 		return err
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
-	work, ctx := errgroup.WithContext(ctx)
-	work.SetLimit(rechecksAtOnce)
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(maxConcurrentRechecks)
 	for o := range view.Organizations() {
 		for domain := range o.Domains() {
-			if ctx.Err() == nil && domain.Due(now) && view.Move(domain.Organization).State != directory.MoveFrozen {
-				work.Go(func() error {
-					at := api.At{Caller: api.Caller{Actor: recheckActor}, Organization: string(domain.Organization)}
-					_, err := s.check(ctx, at, domain)
-					return passed(err)
+			if ctx.Err() == nil && domain.IsCheckDue(now) && view.Move(domain.Organization).State != directory.MoveFrozen {
+				group.Go(func() error {
+					call := api.Call{Caller: api.Caller{Actor: recheckActor}, Organization: string(domain.Organization)}
+					_, err := s.checkDNS(ctx, call, domain)
+					return ignoreDomainError(err)
 				})
 			}
 		}
 	}
-	return work.Wait()
+	return group.Wait()
 }
 
-// passed forgives what is about one domain, such as a claim that is gone by now; what the others would meet too is an error.
-func passed(err error) error {
+// ignoreDomainError forgives what is about one domain, such as a claim that is gone by now; what the others would meet too is an error.
+func ignoreDomainError(err error) error {
 	switch directory.KindOf(err) {
 	case directory.KindUnavailable, directory.KindExpired, directory.KindInternal:
 		return err
@@ -258,6 +258,6 @@ func passed(err error) error {
 	}
 }
 
-func noDomain(name string) error {
-	return directory.Errorf(directory.KindNotFound, "", "there is no domain %q", directory.Cut(name, maxProvable))
+func domainNotFoundError(name string) error {
+	return directory.Errorf(directory.KindNotFound, "", "there is no domain %q", directory.Truncate(name, maxDomainLength))
 }

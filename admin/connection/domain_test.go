@@ -17,7 +17,7 @@ import (
 
 const day = 24 * time.Hour
 
-func (h *harness) verify(t *testing.T, org, name, want string) api.Domain {
+func (h *harness) verifyDomain(t *testing.T, org, name, want string) api.Domain {
 	t.Helper()
 	domain := apitest.Run(t, h, api.Do.VerifyDomain, apitest.AsOwner(org, name))
 	if domain.Look.Outcome != want {
@@ -26,7 +26,7 @@ func (h *harness) verify(t *testing.T, org, name, want string) api.Domain {
 	return domain
 }
 
-func TestDomain_proof(t *testing.T) {
+func TestDomain_isVerifiedByTXTRecord(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	claim := h.ClaimDomain(t, org, " Acme.Example ")
@@ -35,48 +35,48 @@ func TestDomain_proof(t *testing.T) {
 		len(record.Value) != len("domicile-verification=")+52 || claim.Belongs || claim.State != "pending" {
 		t.Fatalf("claim %+v", claim)
 	}
-	if again := h.ClaimDomain(t, org, "acme.example"); *again.Record != record {
+	if second := h.ClaimDomain(t, org, "acme.example"); *second.Record != record {
 		t.Fatal("a second claim has another record")
 	}
-	seen := h.verify(t, org, "acme.example", "missing").Look.Resolvers
+	seen := h.verifyDomain(t, org, "acme.example", "missing").Look.Resolvers
 	if len(seen) != 1 || len(seen[0].Records) != 0 || seen[0].Problem != "" {
 		t.Fatalf("nothing there: %+v", seen)
 	}
-	h.DNS.Set(record.Name, "v=spf1 -all", "domicile-verification=wrong\x07ä")
-	seen = h.verify(t, org, "acme.example", "missing").Look.Resolvers
+	h.DNS.SetTXT(record.Name, "v=spf1 -all", "domicile-verification=wrong\x07ä")
+	seen = h.verifyDomain(t, org, "acme.example", "missing").Look.Resolvers
 	if !slices.Equal(seen[0].Records, []string{"v=spf1 -all", "domicile-verification=wrong??"}) {
 		t.Fatalf("shown %q", seen[0].Records)
 	}
-	h.DNS.SetStrings(record.Name, record.Value[:30], record.Value[30:])
-	if proved := h.verify(t, org, "acme.example", "found"); proved.State != "verified" || !proved.Belongs || proved.Verified == nil {
-		t.Fatalf("proved: %+v", proved)
+	h.DNS.SetTXTStrings(record.Name, record.Value[:30], record.Value[30:])
+	if verified := h.verifyDomain(t, org, "acme.example", "found"); verified.State != "verified" || !verified.Belongs || verified.Verified == nil {
+		t.Fatalf("proved: %+v", verified)
 	}
-	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org)); !slices.Equal(got.Domains, []string{"acme.example"}) {
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org)); !slices.Equal(got.Domains, []string{"acme.example"}) {
 		t.Fatalf("the organization has %v", got.Domains)
 	}
 	apitest.Run(t, h, api.Do.DeleteDomain, apitest.AsOwner(org, "acme.example"))
-	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org)); len(got.Domains) != 0 {
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org)); len(got.Domains) != 0 {
 		t.Fatalf("the organization still has %v", got.Domains)
 	}
-	apitest.WantRefusal(t, h, api.Do.DeleteDomain, apitest.AsOwner(org, "acme.example"), directory.KindNotFound, "")
-	apitest.WantRefusal(t, h, api.Do.VerifyDomain, apitest.AsOwner(org, "acme.example"), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.DeleteDomain, apitest.AsOwner(org, "acme.example"), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.VerifyDomain, apitest.AsOwner(org, "acme.example"), directory.KindNotFound, "")
 }
 
 // Somebody who proves a domain first has it; the others are told what to do.
-func TestDomain_conflict(t *testing.T) {
+func TestDomain_belongsToFirstOrganizationThatVerifies(t *testing.T) {
 	h := newHarness(t)
 	first, second := h.CreateOrganization(t, "first"), h.CreateOrganization(t, "second")
 	a, b := h.ClaimDomain(t, first, "acme.example"), h.ClaimDomain(t, second, "acme.example")
-	h.DNS.Set(a.Record.Name, a.Record.Value, b.Record.Value)
-	h.verify(t, first, "acme.example", "found")
-	words := apitest.WantRefusal(t, h, api.Do.VerifyDomain, apitest.AsOwner(second, "acme.example"), directory.KindConflict, "name")
-	if !strings.Contains(words, "the operator of the service can help") || strings.Contains(words, "first") {
-		t.Fatal(words)
+	h.DNS.SetTXT(a.Record.Name, a.Record.Value, b.Record.Value)
+	h.verifyDomain(t, first, "acme.example", "found")
+	msg := apitest.WantRejected(t, h, api.Do.VerifyDomain, apitest.AsOwner(second, "acme.example"), directory.KindConflict, "name")
+	if !strings.Contains(msg, "the operator of the service can help") || strings.Contains(msg, "first") {
+		t.Fatal(msg)
 	}
-	apitest.WantRefusal(t, h, api.Do.ClaimDomain, apitest.AsOwner(h.CreateOrganization(t, "third")), directory.KindConflict, "name", api.NewDomain{Name: "acme.example"})
+	apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOwner(h.CreateOrganization(t, "third")), directory.KindConflict, "name", api.NewDomain{Name: "acme.example"})
 }
 
-func TestClaimDomain_refusals(t *testing.T) {
+func TestClaimDomain_rejectsInvalidNames(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	for _, name := range []string{
@@ -84,51 +84,51 @@ func TestClaimDomain_refusals(t *testing.T) {
 		"_dmarc.acme.example", "https://acme.example", "a@acme.example", "com", "co.uk", "github.io", "gmail.com", "mail.gmail.com",
 		"yahoo.co.uk", strings.Repeat(strings.Repeat("a", 60)+".", 4) + "example", "192.0.2.1", "acme.example\x00",
 	} {
-		apitest.WantRefusal(t, h, api.Do.ClaimDomain, apitest.AsOwner(org), directory.KindInvalid, "name", api.NewDomain{Name: name})
+		apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOwner(org), directory.KindInvalid, "name", api.NewDomain{Name: name})
 	}
 	for _, name := range []string{"acme.example", "it.acme.co.uk", "xn--bcher-kva.example", "bücher.example", "BÜCHER.example", "acme.github.io"} {
 		h.ClaimDomain(t, org, name)
 	}
-	apitest.WantRefusal(t, h, api.Do.ClaimDomain, apitest.At("nobody"), directory.KindNotFound, "", api.NewDomain{Name: "acme.example"})
+	apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOperator("nobody"), directory.KindNotFound, "", api.NewDomain{Name: "acme.example"})
 }
 
-func TestClaimDomain_bound(t *testing.T) {
+func TestClaimDomain_enforcesLimit(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	for i := range directory.MaxDomains {
 		h.ClaimDomain(t, org, fmt.Sprintf("d%d.example", i))
 	}
-	apitest.WantRefusal(t, h, api.Do.ClaimDomain, apitest.AsOwner(org), directory.KindTooLarge, "domain", api.NewDomain{Name: "more.example"})
+	apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOwner(org), directory.KindTooLarge, "domain", api.NewDomain{Name: "more.example"})
 	h.ClaimDomain(t, org, "d7.example")
 }
 
-func TestDomain_acceptedByTheOperator(t *testing.T) {
+func TestDomain_assignedByOperatorNeedsNoVerification(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(org), apitest.OrganizationPatch(`{"domains": ["acme.example"]}`))
-	claims := apitest.Run(t, h, api.Do.ListDomains, apitest.At(org)).Domains
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"domains": ["acme.example"]}`))
+	claims := apitest.Run(t, h, api.Do.ListDomains, apitest.AsOperator(org)).Domains
 	if len(claims) != 1 || claims[0].State != "accepted" || !claims[0].Belongs || claims[0].Record != nil {
 		t.Fatalf("claims %+v", claims)
 	}
-	apitest.WantRefusal(t, h, api.Do.DeleteDomain, apitest.AsOwner(org, "acme.example"), directory.KindConflict, "")
-	apitest.WantRefusal(t, h, api.Do.VerifyDomain, apitest.AsOwner(org, "acme.example"), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.DeleteDomain, apitest.AsOwner(org, "acme.example"), directory.KindConflict, "")
+	apitest.WantRejected(t, h, api.Do.VerifyDomain, apitest.AsOwner(org, "acme.example"), directory.KindNotFound, "")
 	if claim := h.ClaimDomain(t, org, "acme.example"); claim.Record == nil || !claim.Belongs {
 		t.Fatalf("claimed %+v", claim)
 	}
 }
 
 // Resolvers have to agree, and one that fails says nothing.
-func TestVerifyDomain_severalResolvers(t *testing.T) {
+func TestVerifyDomain_requiresResolversToAgree(t *testing.T) {
 	for name, test := range map[string]struct {
 		set  func(record, value string, a, b *dnstest.Server)
 		want string
 	}{
-		"both":         {func(r, v string, a, b *dnstest.Server) { a.Set(r, v); b.Set(r, v) }, "found"},
-		"one":          {func(r, v string, a, _ *dnstest.Server) { a.Set(r, v) }, "unclear"},
+		"both":         {func(r, v string, a, b *dnstest.Server) { a.SetTXT(r, v); b.SetTXT(r, v) }, "found"},
+		"one":          {func(r, v string, a, _ *dnstest.Server) { a.SetTXT(r, v) }, "unclear"},
 		"none":         {func(string, string, *dnstest.Server, *dnstest.Server) {}, "missing"},
-		"one fails":    {func(r, v string, a, b *dnstest.Server) { a.Set(r, v); b.Feel(dnstest.Failing) }, "found"},
-		"one is quiet": {func(r, v string, a, b *dnstest.Server) { a.Feel(dnstest.Silent); b.Set(r, v) }, "found"},
-		"both fail":    {func(_, _ string, a, b *dnstest.Server) { a.Feel(dnstest.Failing); b.Feel(dnstest.Refusing) }, "unclear"},
+		"one fails":    {func(r, v string, a, b *dnstest.Server) { a.SetTXT(r, v); b.SetMode(dnstest.Failing) }, "found"},
+		"one is quiet": {func(r, v string, a, b *dnstest.Server) { a.SetMode(dnstest.Silent); b.SetTXT(r, v) }, "found"},
+		"both fail":    {func(_, _ string, a, b *dnstest.Server) { a.SetMode(dnstest.Failing); b.SetMode(dnstest.Refusing) }, "unclear"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h, other := newHarness(t), dnstest.New(t)
@@ -136,7 +136,7 @@ func TestVerifyDomain_severalResolvers(t *testing.T) {
 			org := h.CreateOrganization(t, "acme")
 			record := h.ClaimDomain(t, org, "acme.example").Record
 			test.set(record.Name, record.Value, h.DNS, other)
-			claim := h.verify(t, org, "acme.example", test.want)
+			claim := h.verifyDomain(t, org, "acme.example", test.want)
 			if len(claim.Look.Resolvers) != 2 || claim.Belongs != (test.want == "found") || (claim.Checked == nil) != (test.want == "unclear") {
 				t.Fatalf("claim %+v after %+v", claim, claim.Look)
 			}
@@ -144,13 +144,13 @@ func TestVerifyDomain_severalResolvers(t *testing.T) {
 	}
 }
 
-func TestRecheckDomains(t *testing.T) {
+func TestRecheckDomains_losesDomainAfterRepeatedMisses(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	for _, name := range []string{"a.example", "b.example", "c.example"} {
 		record := h.ClaimDomain(t, org, name).Record
-		h.DNS.Set(record.Name, record.Value)
-		h.verify(t, org, name, "found")
+		h.DNS.SetTXT(record.Name, record.Value)
+		h.verifyDomain(t, org, name, "found")
 	}
 	h.ClaimDomain(t, org, "pending.example")
 	recheck := func(ahead time.Duration) {
@@ -162,28 +162,28 @@ func TestRecheckDomains(t *testing.T) {
 	}
 	want := func(name, state string, belongs bool, misses int) {
 		t.Helper()
-		domain := apitest.Run(t, h, api.Do.GetDomain, apitest.At(org, name))
+		domain := apitest.Run(t, h, api.Do.GetDomain, apitest.AsOperator(org, name))
 		stored, _ := h.StoredOrganization(org).Domain(name)
 		if domain.State != state || domain.Belongs != belongs || int(stored.Misses) != misses {
 			t.Fatalf("%s: %+v after %d misses", name, domain, stored.Misses)
 		}
 	}
-	asked := h.DNS.Asked("udp")
+	queriesBefore := h.DNS.QueryCount("udp")
 	recheck(6 * day)
-	if h.DNS.Asked("udp") != asked {
+	if h.DNS.QueryCount("udp") != queriesBefore {
 		t.Fatal("looked too early")
 	}
-	h.DNS.Set(directory.ChallengeName("b.example"))
+	h.DNS.SetTXT(directory.ChallengeName("b.example"))
 	recheck(day + time.Hour)
-	if questions := h.DNS.Asked("udp") - asked; questions != 3 {
-		t.Fatalf("%d questions", questions)
+	if queries := h.DNS.QueryCount("udp") - queriesBefore; queries != 3 {
+		t.Fatalf("%d questions", queries)
 	}
 	want("a.example", "verified", true, 0)
 	want("b.example", "verified", true, 1)
-	h.DNS.Feel(dnstest.Failing)
+	h.DNS.SetMode(dnstest.Failing)
 	recheck(8 * day)
 	want("b.example", "verified", true, 1) // a failing resolver is no miss
-	h.DNS.Feel(dnstest.Truthful)
+	h.DNS.SetMode(dnstest.Normal)
 	recheck(0)
 	recheck(day + time.Hour)
 	want("a.example", "verified", true, 0)
@@ -194,12 +194,12 @@ func TestRecheckDomains(t *testing.T) {
 }
 
 // The job fails with the ledger, and goes on without a claim that went meanwhile.
-func TestRecheckDomains_failures(t *testing.T) {
+func TestRecheckDomains_returnsOnlyLedgerErrors(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	record := h.ClaimDomain(t, org, "a.example").Record
-	h.DNS.Set(record.Name, record.Value)
-	h.verify(t, org, "a.example", "found")
+	h.DNS.SetTXT(record.Name, record.Value)
+	h.verifyDomain(t, org, "a.example", "found")
 	h.Ledger.Advance(8 * day)
 	for _, test := range []struct {
 		err   error
@@ -209,8 +209,8 @@ func TestRecheckDomains_failures(t *testing.T) {
 		{directory.Errorf(directory.KindNotFound, "", "gone"), false},
 		{directory.Errorf(directory.KindConflict, "domain", "taken"), false},
 	} {
-		h.Ledger.Before(func(c command.Command) error {
-			if _, checks := c.Payload.(*command.CheckDomain); !checks {
+		h.Ledger.BeforeApply(func(c command.Command) error {
+			if _, ok := c.Payload.(*command.CheckDomain); !ok {
 				return errors.New("another command")
 			}
 			return test.err
@@ -221,33 +221,33 @@ func TestRecheckDomains_failures(t *testing.T) {
 	}
 }
 
-// TestField_typed02_recordAsTyped: a record proves the domain in every way in which people bring it into a form.
-func TestField_typed02_recordAsTyped(t *testing.T) {
+// TestVerifyDomain_toleratesFormattingMistakes: a record proves the domain in every way in which people bring it into a form.
+func TestVerifyDomain_toleratesFormattingMistakes(t *testing.T) {
 	h := newHarness(t)
-	for i, typed := range []string{
+	for i, format := range []string{
 		`"%s"`, `“%s”`, "„%s“", "\x93%s\x94", `'%s'`, `\"%s\"`, " %s\u00a0", "TXT %s", "=%s;",
 	} {
 		org, name := h.CreateOrganization(t, fmt.Sprintf("typed%d", i)), fmt.Sprintf("typed%d.example", i)
 		record := h.ClaimDomain(t, org, name).Record
-		h.DNS.Set(record.Name, fmt.Sprintf(typed, record.Value))
-		if look := h.verify(t, org, name, "found").Look; !look.Resolvers[0].Found {
-			t.Errorf("%q: %+v", typed, look)
+		h.DNS.SetTXT(record.Name, fmt.Sprintf(format, record.Value))
+		if result := h.verifyDomain(t, org, name, "found").Look; !result.Resolvers[0].Found {
+			t.Errorf("%q: %+v", format, result)
 		}
 	}
 	org := h.CreateOrganization(t, "acme")
 	record := h.ClaimDomain(t, org, "acme.example").Record
-	for _, whole := range []string{record.Value[:40] + `" "` + record.Value[40:], strings.ToUpper(record.Value), strings.TrimPrefix(record.Value, "domicile-verification=")} {
-		h.DNS.Set(record.Name, whole)
-		h.verify(t, org, "acme.example", "found")
+	for _, valid := range []string{record.Value[:40] + `" "` + record.Value[40:], strings.ToUpper(record.Value), strings.TrimPrefix(record.Value, "domicile-verification=")} {
+		h.DNS.SetTXT(record.Name, valid)
+		h.verifyDomain(t, org, "acme.example", "found")
 	}
-	for _, wrong := range []string{record.Value[:len(record.Value)-1], strings.Replace(record.Value, "=", "=x", 1)[:len(record.Value)], "domicile-verification="} {
-		h.DNS.Set(record.Name, wrong)
-		h.verify(t, org, "acme.example", "missing")
+	for _, invalid := range []string{record.Value[:len(record.Value)-1], strings.Replace(record.Value, "=", "=x", 1)[:len(record.Value)], "domicile-verification="} {
+		h.DNS.SetTXT(record.Name, invalid)
+		h.verifyDomain(t, org, "acme.example", "missing")
 	}
 }
 
-// TestField_typed02_recordElsewhere: a record at a name that a form made is found, and the answer says what to enter.
-func TestField_typed02_recordElsewhere(t *testing.T) {
+// TestVerifyDomain_findsMisplacedRecord: a record at a name that a form made is found, and the answer says what to enter.
+func TestVerifyDomain_findsMisplacedRecord(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	for _, test := range []struct{ domain, at, enter string }{
@@ -259,13 +259,13 @@ func TestField_typed02_recordElsewhere(t *testing.T) {
 		{"a.b.c.d.e.f.acme.co.uk", "a.b.c.d.e.f.acme.co.uk", "_domicile-challenge.a.b.c.d.e.f"},
 	} {
 		record := h.ClaimDomain(t, org, test.domain).Record
-		h.DNS.Set(test.at, record.Value)
-		if look := h.verify(t, org, test.domain, "missing").Look; look.FoundAt != test.at || look.Enter != test.enter {
-			t.Errorf("%s: %+v, want %s", test.at, look, test.enter)
+		h.DNS.SetTXT(test.at, record.Value)
+		if result := h.verifyDomain(t, org, test.domain, "missing").Look; result.FoundAt != test.at || result.Enter != test.enter {
+			t.Errorf("%s: %+v, want %s", test.at, result, test.enter)
 		}
-		h.DNS.Set(test.at)
+		h.DNS.SetTXT(test.at)
 	}
-	if look := h.verify(t, org, "acme.example", "missing").Look; look.FoundAt != "" || look.Enter != "" {
-		t.Errorf("there is no record: %+v", look)
+	if result := h.verifyDomain(t, org, "acme.example", "missing").Look; result.FoundAt != "" || result.Enter != "" {
+		t.Errorf("there is no record: %+v", result)
 	}
 }

@@ -21,49 +21,49 @@ const (
 	checkUnclear = "unclear" // they differ, or none could answer; it counts for nothing
 )
 
-// check asks the resolvers, and tells the ledger what they agree upon.
-func (s *Service) check(ctx context.Context, at api.At, domain *directory.Domain) (api.DomainLook, error) {
-	check := judge(s.deps.DNS.TXT(ctx, directory.ChallengeName(domain.Name)), domain.Challenge)
-	if check.Outcome == checkUnclear {
-		return check, nil
+// checkDNS asks the resolvers, and tells the ledger what they agree upon.
+func (s *Service) checkDNS(ctx context.Context, call api.Call, domain *directory.Domain) (api.DomainLook, error) {
+	result := combineAnswers(s.deps.DNS.LookupTXT(ctx, directory.ChallengeName(domain.Name)), domain.Challenge)
+	if result.Outcome == checkUnclear {
+		return result, nil
 	}
-	_, err := s.Propose(ctx, at, &command.CheckDomain{Name: domain.Name, Challenge: domain.Challenge, Found: check.Outcome == checkFound})
-	return check, err
+	_, err := s.Propose(ctx, call, &command.CheckDomain{Name: domain.Name, Challenge: domain.Challenge, Found: result.Outcome == checkFound})
+	return result, err
 }
 
-// judge takes what resolvers said together. One that fails says nothing; those that answer must agree, so that a record on
+// combineAnswers takes what resolvers said together. One that fails says nothing; those that answer must agree, so that a record on
 // its way through the caches of the world, or one resolver that somebody lies to, decides nothing.
-func judge(answers []egress.Answer, challenge string) api.DomainLook {
-	check := api.DomainLook{Outcome: checkUnclear}
+func combineAnswers(answers []egress.Answer, challenge string) api.DomainLook {
+	result := api.DomainLook{Outcome: checkUnclear}
 	found, missing := 0, 0
 	for _, answer := range answers {
-		var said api.DomainSighting
+		var sighting api.DomainSighting
 		switch {
 		case answer.Err != nil:
-			said.Problem = answer.Err.Error()
-		case proves(answer, challenge):
-			said.Found = true
+			sighting.Problem = answer.Err.Error()
+		case containsChallenge(answer, challenge):
+			sighting.Found = true
 			found++
 		default:
 			missing++
 		}
 		for _, record := range answer.Records {
-			said.Records = append(said.Records, printable(record))
+			sighting.Records = append(sighting.Records, toPrintableASCII(record))
 		}
-		check.Resolvers = append(check.Resolvers, said)
+		result.Resolvers = append(result.Resolvers, sighting)
 	}
 	switch {
 	case found > 0 && missing == 0:
-		check.Outcome = checkFound
+		result.Outcome = checkFound
 	case missing > 0 && found == 0:
-		check.Outcome = checkMissing
+		result.Outcome = checkMissing
 	}
-	return check
+	return result
 }
 
-// proves reports whether a challenge is among the records of an answer, however it was typed: in quotes, of a word processor too, in
+// containsChallenge reports whether a challenge is among the records of an answer, however it was typed: in quotes, of a word processor too, in
 // parts, in capitals or with the name before it. It is 256 random bits in lower-case base32, so nothing else can be meant.
-func proves(answer egress.Answer, challenge string) bool {
+func containsChallenge(answer egress.Answer, challenge string) bool {
 	return slices.ContainsFunc(answer.Records, func(record string) bool {
 		return strings.Contains(strings.Map(func(r rune) rune {
 			if 'a' <= r && r <= 'z' || '0' <= r && r <= '9' {
@@ -77,37 +77,37 @@ func proves(answer egress.Answer, challenge string) bool {
 // maxZones bounds how many domains above a name are looked at.
 const maxZones = 4
 
-// lookElsewhere finds a record that was made at another name, and says which name to type for it. Forms of DNS services add the zone to
+// findMisplacedRecord finds a record that was made at another name, and says which name to type for it. Forms of DNS services add the zone to
 // what is typed, so that a whole name has it twice; and some leave the name out. A hint needs no agreement of the resolvers.
-func (s *Service) lookElsewhere(ctx context.Context, domain *directory.Domain, look *api.DomainLook) {
-	own, err := publicsuffix.EffectiveTLDPlusOne(domain.Name)
+func (s *Service) findMisplacedRecord(ctx context.Context, domain *directory.Domain, result *api.DomainLook) {
+	registrable, err := publicsuffix.EffectiveTLDPlusOne(domain.Name)
 	if err != nil {
 		return
 	}
-	right := directory.ChallengeName(domain.Name)
-	type place struct{ name, zone string }
-	places := []place{{domain.Name, own}}
-	for zone := domain.Name; len(places) <= 2*maxZones && strings.HasSuffix(zone, own); _, zone, _ = strings.Cut(zone, ".") {
-		places = append(places, place{right + "." + zone, zone})
+	correctName := directory.ChallengeName(domain.Name)
+	type candidate struct{ name, zone string }
+	candidates := []candidate{{domain.Name, registrable}}
+	for zone := domain.Name; len(candidates) <= 2*maxZones && strings.HasSuffix(zone, registrable); _, zone, _ = strings.Cut(zone, ".") {
+		candidates = append(candidates, candidate{correctName + "." + zone, zone})
 		if zone != domain.Name {
-			places = append(places, place{directory.ChallengeName(zone), own})
+			candidates = append(candidates, candidate{directory.ChallengeName(zone), registrable})
 		}
 	}
-	found := make([]bool, len(places))
-	var work sync.WaitGroup
-	for i, place := range places {
-		work.Go(func() {
-			found[i] = slices.ContainsFunc(s.deps.DNS.TXT(ctx, place.name), func(a egress.Answer) bool { return proves(a, domain.Challenge) })
+	found := make([]bool, len(candidates))
+	var wg sync.WaitGroup
+	for i, c := range candidates {
+		wg.Go(func() {
+			found[i] = slices.ContainsFunc(s.deps.DNS.LookupTXT(ctx, c.name), func(a egress.Answer) bool { return containsChallenge(a, domain.Challenge) })
 		})
 	}
-	work.Wait()
+	wg.Wait()
 	if i := slices.Index(found, true); i >= 0 {
-		look.FoundAt, look.Enter = places[i].name, strings.TrimSuffix(right, "."+places[i].zone)
+		result.FoundAt, result.Enter = candidates[i].name, strings.TrimSuffix(correctName, "."+candidates[i].zone)
 	}
 }
 
-// printable shows the bytes of a foreign name server in ASCII.
-func printable(record string) string {
+// toPrintableASCII shows the bytes of a foreign name server in ASCII.
+func toPrintableASCII(record string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {
 			return '?'

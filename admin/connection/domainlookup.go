@@ -8,8 +8,8 @@ import (
 )
 
 // lookUpDomain says where addresses in a domain lead in this region. One that leads nowhere is no error.
-func (s *Service) lookUpDomain(ctx context.Context, at api.At, _ api.None) (api.DomainLookup, error) {
-	name := at.ID
+func (s *Service) lookUpDomain(ctx context.Context, call api.Call, _ api.None) (api.DomainLookup, error) {
+	name := call.ID
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.DomainLookup{}, err
@@ -17,7 +17,7 @@ func (s *Service) lookUpDomain(ctx context.Context, at api.At, _ api.None) (api.
 	found := api.DomainLookup{Name: name}
 	o, ok := view.OrganizationByDomain(name)
 	if !ok {
-		if move, left := view.Left(name); left {
+		if move, moved := view.MovedOrganization(name); moved {
 			found.MovedTo = move.Other.Region.URL
 		}
 		return found, nil

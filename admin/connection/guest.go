@@ -8,13 +8,13 @@ import (
 	"domicile/internal/api"
 )
 
-// byGuest keeps to what the author of a request may choose: a guest leaves the organization's break-glass addresses and what people may do
+// restrictToCaller keeps to what the author of a request may choose: a guest leaves the organization's break-glass addresses and what people may do
 // with their telephone number to its owners.
-func (f *connectionRequestFields) byGuest(at api.At, o *state.Organization, old *directory.ConnectionRequest) error {
-	if f.directorySync && !at.Has("directory-sync:set-up") {
+func (f *connectionRequestFields) restrictToCaller(call api.Call, o *state.Organization, old *directory.ConnectionRequest) error {
+	if f.directorySync && !call.HasScope("directory-sync:set-up") {
 		return directory.Errorf(directory.KindForbidden, "directory_sync", "neither this key nor this link lets you ask for SCIM")
 	}
-	if !at.Guest {
+	if !call.Guest {
 		return nil
 	}
 	org := o.Record()

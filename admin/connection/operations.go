@@ -7,17 +7,17 @@ import (
 )
 
 // Operations returns the API operations that the service implements.
-func (s *Service) Operations() []api.Bound {
+func (s *Service) Operations() []api.Handler {
 	do := api.Do
-	return []api.Bound{
+	return []api.Handler{
 		api.Bind(do.PreviewSignIn, s.previewSignIn),
 		api.Bind(do.CreateConnection, s.Put),
 		api.Bind(do.ListConnections, ledger.WithOrganization(s.Ledger, s.listConnections)),
 		api.Bind(do.GetConnection, s.getConnection),
 		api.Bind(do.ReplaceConnection, s.Put),
 		api.Bind(do.DeleteConnection, s.deleteConnection),
-		api.Bind(do.EnableConnection, s.switchConnection(true)),
-		api.Bind(do.DisableConnection, s.switchConnection(false)),
+		api.Bind(do.EnableConnection, s.setConnectionEnabled(true)),
+		api.Bind(do.DisableConnection, s.setConnectionEnabled(false)),
 		api.Bind(do.RotateSecret, s.rotateSecret),
 		api.Bind(do.DropPreviousSecret, s.dropPreviousSecret),
 		api.Bind(do.PinAlgorithm, s.pinAlgorithm),

@@ -15,14 +15,14 @@ import (
 	"domicile/internal/api"
 )
 
-// edit is the same wish for a request that is there, whatever its version.
-func edit(in api.NewConnectionRequest) api.ConnectionRequestEdit {
+// toEdit is the same wish for a request that is there, whatever its version.
+func toEdit(in api.NewConnectionRequest) api.ConnectionRequestEdit {
 	return api.ConnectionRequestEdit{RequestFields: in.RequestFields}
 }
 
-var intoForce = []string{"submit", "approve", "activate"}
+var activationSteps = []string{"submit", "approve", "activate"}
 
-func TestConnectionRequest_fromDraftToForce(t *testing.T) {
+func TestConnectionRequest_goesFromDraftToActive(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
@@ -32,46 +32,46 @@ func TestConnectionRequest_fromDraftToForce(t *testing.T) {
 	if want := []api.ConnectionRequestDomain{{Name: "acme.example", State: "pending"}}; !slices.Equal(r.Domains, want) {
 		t.Fatalf("domains %+v", r.Domains)
 	}
-	apitest.WantRefusal(t, h, api.Do.GetConnection, apitest.At(org, r.Connection), directory.KindNotFound, "") // a draft has none
+	apitest.WantRejected(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection), directory.KindNotFound, "") // a draft has none
 	setup := r.ConnectionSetup
 	if !strings.HasSuffix(setup.RedirectURI, "/signin-oidc/"+r.Connection) {
 		t.Fatalf("the provider is to call back at %s", setup.RedirectURI)
 	}
-	r = h.TakeSteps(t, r, "submit", "return")
+	r = h.RunSteps(t, r, "submit", "return")
 	if r.Note != "look again" || r.Reviewer != apitest.Actor || r.State != "changes_requested" {
 		t.Fatalf("returned %+v", r)
 	}
-	r = h.TakeSteps(t, r, intoForce...)
-	enabled := func(want bool) {
+	r = h.RunSteps(t, r, activationSteps...)
+	wantEnabled := func(want bool) {
 		t.Helper()
-		if c := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, r.Connection)); c.Enabled != want || c.Issuer != issuer.URL || c.ConnectionSetup != setup {
+		if c := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection)); c.Enabled != want || c.Issuer != issuer.URL || c.ConnectionSetup != setup {
 			t.Fatalf("the request is %s: %+v", r.State, c)
 		}
 		h.wantSecrets(t, org, r.Connection, "hush", "")
 	}
-	enabled(true)
-	got := apitest.Run(t, h, api.Do.GetOrganization, apitest.At(org))
+	wantEnabled(true)
+	got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org))
 	if !slices.Equal(got.BreakGlass, []string{"help@it.acme.example"}) || !got.Phone.MayChange || len(got.Domains) != 0 {
 		t.Fatalf("the organization is %+v", got)
 	}
 	if len(r.Changes) != 0 || r.ClientSecret != "kept" {
 		t.Fatalf("in force and %+v, secret %s", r.Changes, r.ClientSecret)
 	}
-	r = h.TakeSteps(t, r, "disable")
-	enabled(false)
-	r = h.TakeSteps(t, r, "enable")
-	apitest.WantRefusal(t, h, api.Do.DeleteConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state")
-	enabled(true)
+	r = h.RunSteps(t, r, "disable")
+	wantEnabled(false)
+	r = h.RunSteps(t, r, "enable")
+	apitest.WantRejected(t, h, api.Do.DeleteConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state")
+	wantEnabled(true)
 }
 
 // Every step from every state: what is not on the list is refused and changes nothing.
-func TestStepConnectionRequest_states(t *testing.T) {
+func TestStepConnectionRequest_allowsOnlyValidTransitions(t *testing.T) {
 	for from, test := range map[string]struct{ path, allowed []string }{
 		"draft":             {nil, []string{"submit"}},
-		"submitted":         {intoForce[:1], []string{"withdraw", "return", "approve"}},
+		"submitted":         {activationSteps[:1], []string{"withdraw", "return", "approve"}},
 		"changes_requested": {[]string{"submit", "return"}, []string{"submit", "withdraw"}},
-		"approved":          {intoForce[:2], []string{"withdraw", "activate"}},
-		"active":            {intoForce, []string{"disable"}},
+		"approved":          {activationSteps[:2], []string{"withdraw", "activate"}},
+		"active":            {activationSteps, []string{"disable"}},
 		"disabled":          {[]string{"submit", "approve", "activate", "disable"}, []string{"enable"}},
 	} {
 		for name, step := range apitest.Steps {
@@ -81,7 +81,7 @@ func TestStepConnectionRequest_states(t *testing.T) {
 				if r.State != from {
 					t.Fatalf("the request is %s", r.State)
 				}
-				_, err := step(t.Context(), h.Service, apitest.At(r.Organization.ID, r.ID), api.ConnectionRequestStep{Version: r.Version, Note: "x"})
+				_, err := step(t.Context(), h.Service, apitest.AsOperator(r.Organization.ID, r.ID), api.ConnectionRequestStep{Version: r.Version, Note: "x"})
 				if slices.Contains(test.allowed, name) {
 					if err != nil {
 						t.Fatal(err)
@@ -89,15 +89,15 @@ func TestStepConnectionRequest_states(t *testing.T) {
 					return
 				}
 				apitest.WantError(t, err, directory.KindConflict, "state")
-				if now := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.At(r.Organization.ID, r.ID)); now.Version != r.Version {
-					t.Fatalf("a refused step made %+v", now)
+				if got := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(r.Organization.ID, r.ID)); got.Version != r.Version {
+					t.Fatalf("a refused step made %+v", got)
 				}
 			})
 		}
 	}
 }
 
-func TestStepConnectionRequest_refusals(t *testing.T) {
+func TestStepConnectionRequest_rejectsInvalidInput(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), "submit")
@@ -114,52 +114,52 @@ func TestStepConnectionRequest_refusals(t *testing.T) {
 		"approve another version":   {"approve", api.ConnectionRequestStep{Version: r.Version - 1}, directory.KindStale, "version"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := apitest.Steps[test.step](t.Context(), h.Service, apitest.At(org, r.ID), test.in)
+			_, err := apitest.Steps[test.step](t.Context(), h.Service, apitest.AsOperator(org, r.ID), test.in)
 			apitest.WantError(t, err, test.kind, test.field)
 		})
 	}
-	apitest.WantRefusal(t, h, api.Do.WithdrawConnectionRequest, apitest.At(h.CreateOrganization(t, "other"), r.ID), directory.KindNotFound, "")
-	apitest.Run(t, h, api.Do.ReturnConnectionRequest, apitest.At(org, r.ID), api.ConnectionRequestStep{Note: "one\r\n\ttwo"})
-	if r = apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.At(org, r.ID)); r.Note != "one\n\ttwo" {
+	apitest.WantRejected(t, h, api.Do.WithdrawConnectionRequest, apitest.AsOperator(h.CreateOrganization(t, "other"), r.ID), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.ReturnConnectionRequest, apitest.AsOperator(org, r.ID), api.ConnectionRequestStep{Note: "one\r\n\ttwo"})
+	if r = apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(org, r.ID)); r.Note != "one\n\ttwo" {
 		t.Fatalf("note %q", r.Note)
 	}
 }
 
 // What was reviewed is what is activated: an edit takes an approved request back to a draft.
-func TestEditConnectionRequest_undoesTheReview(t *testing.T) {
+func TestEditConnectionRequest_resetsApproval(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), intoForce[:2]...)
-	in := edit(apitest.NewConnectionRequest(issuer))
+	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
+	in := toEdit(apitest.NewConnectionRequest(issuer))
 	in.ClientID = "another"
 	edited := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), apitest.FullPatch(in))
 	if edited.State != "draft" || edited.Connection != r.Connection {
 		t.Fatalf("edited %+v", edited)
 	}
-	apitest.WantRefusal(t, h, api.Do.ActivateConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state")
+	apitest.WantRejected(t, h, api.Do.ActivateConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state")
 	stale := in
 	stale.Version = r.Version
-	apitest.WantRefusal(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindStale, "version", apitest.FullPatch(stale))
-	h.TakeSteps(t, edited, intoForce...)
-	apitest.WantRefusal(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state", apitest.FullPatch(in))
+	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindStale, "version", apitest.FullPatch(stale))
+	h.RunSteps(t, edited, activationSteps...)
+	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state", apitest.FullPatch(in))
 }
 
-// edits edits a request of an organization, and checks which secret its connection would have then.
-func (h *harness) edits(t *testing.T, org, id string, in api.NewConnectionRequest, secret string) {
+// editAndWantSecret edits a request of an organization, and checks which secret its connection would have then.
+func (h *harness) editAndWantSecret(t *testing.T, org, id string, in api.NewConnectionRequest, secret string) {
 	t.Helper()
-	if r := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, id), apitest.FullPatch(edit(in))); r.ClientSecret != secret {
+	if r := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, id), apitest.FullPatch(toEdit(in))); r.ClientSecret != secret {
 		t.Fatalf("the client secret is %s, want %s", r.ClientSecret, secret)
 	}
 }
 
 // A secret is never shown to another party than the one it was given for.
-func TestAttack44_requestKeepsNoSecretForAnother(t *testing.T) {
+func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 	h, issuer, other := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
 	keep := apitest.NewConnectionRequest(issuer)
 	keep.ClientSecret, keep.Issuer = "", issuer.URL+"/"
-	h.edits(t, org, r.ID, keep, "given")
+	h.editAndWantSecret(t, org, r.ID, keep, "given")
 	for name, change := range map[string]func(*api.NewConnectionRequest){
 		"another issuer":    func(f *api.NewConnectionRequest) { f.Issuer = other.URL },
 		"another client id": func(f *api.NewConnectionRequest) { f.ClientID = "other" },
@@ -167,22 +167,22 @@ func TestAttack44_requestKeepsNoSecretForAnother(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			moved := keep
 			change(&moved)
-			apitest.WantRefusal(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid, "client_secret", apitest.FullPatch(edit(moved)))
-			if now := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.At(org, r.ID)); now.ClientSecret != "given" || now.Issuer != r.Issuer || now.ClientID != r.ClientID {
-				t.Fatalf("refused, and now %+v", now)
+			apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid, "client_secret", apitest.FullPatch(toEdit(moved)))
+			if got := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(org, r.ID)); got.ClientSecret != "given" || got.Issuer != r.Issuer || got.ClientID != r.ClientID {
+				t.Fatalf("refused, and now %+v", got)
 			}
 			moved.AuthMethod = "private_key_jwt"
-			h.edits(t, org, r.ID, moved, "not_needed")
+			h.editAndWantSecret(t, org, r.ID, moved, "not_needed")
 			if stored, _ := h.StoredOrganization(org).ConnectionRequest(directory.ConnectionRequestID(r.ID)); len(stored.ClientSecret) != 0 {
 				t.Fatal("the ledger still has the secret")
 			}
-			h.edits(t, org, r.ID, keep, "missing") // it does not come back
-			apitest.WantRefusal(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid, "client_secret")
-			h.edits(t, org, r.ID, apitest.NewConnectionRequest(issuer), "given")
+			h.editAndWantSecret(t, org, r.ID, keep, "missing") // it does not come back
+			apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid, "client_secret")
+			h.editAndWantSecret(t, org, r.ID, apitest.NewConnectionRequest(issuer), "given")
 		})
 	}
 	t.Run("of the connection", func(t *testing.T) {
-		r := h.TakeSteps(t, apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.At(org, r.ID)), intoForce...)
+		r := h.RunSteps(t, apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(org, r.ID)), activationSteps...)
 		change := apitest.NewConnectionRequest(other)
 		change.Connection, change.ClientSecret = r.Connection, ""
 		next := h.CreateRequest(t, org, change)
@@ -191,78 +191,78 @@ func TestAttack44_requestKeepsNoSecretForAnother(t *testing.T) {
 		}
 		same := apitest.NewConnectionRequest(issuer)
 		same.ClientSecret = ""
-		h.edits(t, org, next.ID, same, "kept") // as the connection is
-		apitest.WantRefusal(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid, "client_secret", apitest.FullPatch(edit(change)))
-		h.edits(t, org, next.ID, apitest.NewConnectionRequest(other), "given")
+		h.editAndWantSecret(t, org, next.ID, same, "kept") // as the connection is
+		apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid, "client_secret", apitest.FullPatch(toEdit(change)))
+		h.editAndWantSecret(t, org, next.ID, apitest.NewConnectionRequest(other), "given")
 		change.AuthMethod = "private_key_jwt"
-		h.edits(t, org, next.ID, change, "not_needed")
+		h.editAndWantSecret(t, org, next.ID, change, "not_needed")
 		change.AuthMethod = ""
-		h.edits(t, org, next.ID, change, "missing")
-		apitest.WantRefusal(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid, "client_secret")
+		h.editAndWantSecret(t, org, next.ID, change, "missing")
+		apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid, "client_secret")
 	})
 }
 
 // A client that another connection of the region has is refused before anybody reviews it, and whose it is is not said.
-func TestConnectionRequest_clientOfAnother(t *testing.T) {
+func TestConnectionRequest_rejectsClientInUse(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
 	in := apitest.NewConnectionRequest(issuer)
 	in.Issuer += "/"
 	early := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
 	late := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), "submit")
-	ready := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), intoForce[:2]...)
+	ready := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
 	taken := apitest.NewConnectionRequest(issuer)
 	taken.Domains, taken.BreakGlass = nil, nil
-	holder := h.CreateRequest(t, other, taken, intoForce...)
-	discreet := func(words string) {
+	holder := h.CreateRequest(t, other, taken, activationSteps...)
+	wantNoLeak := func(msg string) {
 		t.Helper()
-		if strings.Contains(words, other) || strings.Contains(words, holder.Connection) {
-			t.Error(words)
+		if strings.Contains(msg, other) || strings.Contains(msg, holder.Connection) {
+			t.Error(msg)
 		}
 	}
-	discreet(apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "client_id", apitest.FullPatch(in)))
-	discreet(apitest.WantRefusal(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), directory.KindConflict, "client_id", apitest.FullPatch(edit(in))))
+	wantNoLeak(apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "client_id", apitest.FullPatch(in)))
+	wantNoLeak(apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), directory.KindConflict, "client_id", apitest.FullPatch(toEdit(in))))
 	for step, r := range map[string]api.ConnectionRequest{"submit": early, "approve": late, "activate": ready} {
-		_, err := apitest.Steps[step](t.Context(), h.Service, apitest.At(org, r.ID), api.ConnectionRequestStep{Version: r.Version})
+		_, err := apitest.Steps[step](t.Context(), h.Service, apitest.AsOperator(org, r.ID), api.ConnectionRequestStep{Version: r.Version})
 		apitest.WantError(t, err, directory.KindConflict, "client_id")
-		discreet(err.Error())
+		wantNoLeak(err.Error())
 	}
 	in.ClientID = "our own"
-	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.FullPatch(edit(in)))
+	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.FullPatch(toEdit(in)))
 	// In the organization itself it is said which connection that is; a request for it may go on.
-	if words := apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(other), directory.KindConflict, "client_id", apitest.FullPatch(taken)); !strings.Contains(words, strconv.Quote(holder.Name)) || strings.Contains(words, holder.Connection) {
-		t.Errorf("at home: %s", words)
+	if msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(other), directory.KindConflict, "client_id", apitest.FullPatch(taken)); !strings.Contains(msg, strconv.Quote(holder.Name)) || strings.Contains(msg, holder.Connection) {
+		t.Errorf("at home: %s", msg)
 	}
 	taken.Connection, taken.JustInTime = holder.Connection, true
-	h.CreateRequest(t, other, taken, intoForce...)
+	h.CreateRequest(t, other, taken, activationSteps...)
 }
 
-// lastAudit returns the newest row of an organization's audit log.
-func (h *harness) lastAudit(t *testing.T, org string) api.AuditRow {
+// lastAuditRow returns the newest row of an organization's audit log.
+func (h *harness) lastAuditRow(t *testing.T, org string) api.AuditRow {
 	t.Helper()
-	return apitest.Run(t, h, api.Do.ListAudit, apitest.At(org), api.AuditQuery{Paging: api.Paging{PageSize: 1}}).Rows[0]
+	return apitest.Run(t, h, api.Do.ListAudit, apitest.AsOperator(org), api.AuditQuery{Paging: api.Paging{PageSize: 1}}).Rows[0]
 }
 
 // A provider at the shared redirect address that does not say who it is takes the operator's word, which the log keeps.
-func TestConnectionRequest_trustSharedCallback(t *testing.T) {
+func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	in := apitest.NewConnectionRequest(issuer)
 	in.SharedRedirect = true
 	r := h.CreateRequest(t, org, in, "submit")
 	approval := api.ConnectionRequestApproval{ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version}}
-	apitest.WantRefusal(t, h, api.Do.ApproveConnectionRequest, apitest.At(org, r.ID), directory.KindConflict, "trust_shared_callback", approval)
+	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindConflict, "trust_shared_callback", approval)
 	approval.TrustSharedCallback, approval.Note = true, strings.Repeat("x", directory.MaxNote)
-	apitest.WantRefusal(t, h, api.Do.ApproveConnectionRequest, apitest.At(org, r.ID), directory.KindInvalid, "note", approval)
+	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindInvalid, "note", approval)
 	approval.Note = " We know them. "
-	r = apitest.Run(t, h, api.Do.ApproveConnectionRequest, apitest.At(org, r.ID), approval)
+	r = apitest.Run(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), approval)
 	if !strings.HasPrefix(r.Note, "Trusted at the shared redirect address") || !strings.HasSuffix(r.Note, "\nWe know them.") {
 		t.Fatalf("note %q", r.Note)
 	}
-	if row := h.lastAudit(t, org); row.Event != "request.approved" || row.Detail != r.Note {
+	if row := h.lastAuditRow(t, org); row.Event != "request.approved" || row.Detail != r.Note {
 		t.Errorf("audit %+v", row)
 	}
-	h.TakeSteps(t, r, "activate")
+	h.RunSteps(t, r, "activate")
 
 	// Where it says who it is, or has an address of its own, no confirmation of trust is needed, and none is noted.
 	issuer.Set("authorization_response_iss_parameter_supported", true)
@@ -273,33 +273,33 @@ func TestConnectionRequest_trustSharedCallback(t *testing.T) {
 }
 
 // So does the operator who puts such a connection.
-func TestPutConnection_trustSharedCallback(t *testing.T) {
+func TestPutConnection_requiresTrustForSharedCallback(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	f := apitest.NewConnection(issuer)
 	f.SharedRedirect = true
-	apitest.WantRefusal(t, h, api.Do.CreateConnection, apitest.At(org), directory.KindConflict, "trust_shared_callback", f)
+	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindConflict, "trust_shared_callback", f)
 	f.TrustSharedCallback = true
-	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.At(org), f).ID
-	audited := func(want string) {
+	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), f).ID
+	wantAudit := func(want string) {
 		t.Helper()
-		if row := h.lastAudit(t, org); row.Event != "connection.changed" || row.Detail != want {
+		if row := h.lastAuditRow(t, org); row.Event != "connection.changed" || row.Detail != want {
 			t.Errorf("audit %+v, want %q", row, want)
 		}
 	}
-	audited("created, shared_callback_trusted")
+	wantAudit("created, shared_callback_trusted")
 	f.ClientSecret, f.SharedRedirect = "", false
-	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, id), f)
-	audited("shared_redirect")
+	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, id), f)
+	wantAudit("shared_redirect")
 	f.SharedRedirect = true
-	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.At(org, id), f)
-	audited("shared_redirect, shared_callback_trusted")
+	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, id), f)
+	wantAudit("shared_redirect, shared_callback_trusted")
 }
 
-func TestConnectionRequest_changesAConnection(t *testing.T) {
+func TestConnectionRequest_updatesExistingConnection(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	id := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), intoForce...).Connection
+	id := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...).Connection
 	change := apitest.NewConnectionRequest(issuer)
 	change.Connection, change.ClientSecret, change.Scopes, change.JustInTime = id, "newer", nil, true
 	change.BreakGlass, change.Domains = nil, []string{"acme.test"}
@@ -315,32 +315,32 @@ func TestConnectionRequest_changesAConnection(t *testing.T) {
 	if !reflect.DeepEqual(second.Changes, want) {
 		t.Fatalf("changes %+v", second.Changes)
 	}
-	apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "connection", apitest.FullPatch(change))
-	h.TakeSteps(t, second, intoForce...)
-	if c := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, id)); !c.JustInTime || !slices.Equal(c.Domains, []string{"acme.test"}) {
+	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "connection", apitest.FullPatch(change))
+	h.RunSteps(t, second, activationSteps...)
+	if c := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, id)); !c.JustInTime || !slices.Equal(c.Domains, []string{"acme.test"}) {
 		t.Fatalf("changed to %+v", c)
 	}
 	h.wantSecrets(t, org, id, "newer", "hush")
-	if all := apitest.Run(t, h, api.Do.ListConnectionRequests, apitest.At(org)).Requests; len(all) != 2 || all[0].State != "disabled" || all[1].State != "active" {
+	if all := apitest.Run(t, h, api.Do.ListConnectionRequests, apitest.AsOperator(org)).Requests; len(all) != 2 || all[0].State != "disabled" || all[1].State != "active" {
 		t.Fatalf("requests %+v", all)
 	}
 }
 
 // A connection that gives up its secret has none any more, nor its end; the reviewer sees that.
-func TestConnectionRequest_changesMethod(t *testing.T) {
+func TestConnectionRequest_switchToPrivateKeyRemovesSecret(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	in := apitest.NewConnectionRequest(issuer)
 	in.SecretExpires = new(time.Now().Add(day))
-	in.Connection = h.CreateRequest(t, org, in, intoForce...).Connection
+	in.Connection = h.CreateRequest(t, org, in, activationSteps...).Connection
 	in.ClientSecret, in.SecretExpires, in.AuthMethod = "", nil, "private_key_jwt"
 	second := h.CreateRequest(t, org, in)
 	if len(second.Changes) == 0 || second.Changes[0].Field != "client_secret_expires_at" || second.Changes[0].To != nil {
 		t.Errorf("changes %+v", second.Changes)
 	}
-	h.TakeSteps(t, second, intoForce...)
+	h.RunSteps(t, second, activationSteps...)
 	h.wantSecrets(t, org, in.Connection, "", "")
-	if c := apitest.Run(t, h, api.Do.GetConnection, apitest.At(org, in.Connection)); c.SecretExpires != nil {
+	if c := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, in.Connection)); c.SecretExpires != nil {
 		t.Errorf("%+v", c)
 	}
 	in.AuthMethod = "client_secret_post"
@@ -349,10 +349,10 @@ func TestConnectionRequest_changesMethod(t *testing.T) {
 	}
 }
 
-func TestCreateConnectionRequest_refusals(t *testing.T) {
+func TestCreateConnectionRequest_rejectsInvalidInput(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.At(other), apitest.OrganizationPatch(`{"domains": ["taken.example"]}`))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(other), apitest.OrganizationPatch(`{"domains": ["taken.example"]}`))
 	past := time.Now().Add(-time.Hour)
 	for name, test := range map[string]struct {
 		change func(*api.NewConnectionRequest)
@@ -381,20 +381,20 @@ func TestCreateConnectionRequest_refusals(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			in := apitest.NewConnectionRequest(issuer)
 			test.change(&in)
-			apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), test.kind, test.field, apitest.FullPatch(in))
+			apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), test.kind, test.field, apitest.FullPatch(in))
 		})
 	}
-	if issuer.Asked() != 0 {
+	if issuer.RequestCount() != 0 {
 		t.Fatal("the network was asked for a request that could be refused without it")
 	}
-	if claims := apitest.Run(t, h, api.Do.ListDomains, apitest.At(org)).Domains; len(claims) != 0 {
+	if claims := apitest.Run(t, h, api.Do.ListDomains, apitest.AsOperator(org)).Domains; len(claims) != 0 {
 		t.Fatalf("refused requests left %+v", claims)
 	}
-	apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.At("nobody"), directory.KindNotFound, "", apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
+	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOperator("nobody"), directory.KindNotFound, "", apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
 }
 
 // Somebody who makes many at once gets as many as there may be.
-func TestCreateConnectionRequest_bound(t *testing.T) {
+func TestCreateConnectionRequest_enforcesLimit(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	var group sync.WaitGroup
@@ -405,23 +405,23 @@ func TestCreateConnectionRequest_bound(t *testing.T) {
 		})
 	}
 	group.Wait()
-	full := 0
+	rejected := 0
 	for _, err := range errs {
 		if err != nil {
 			apitest.WantError(t, err, directory.KindTooLarge, "")
-			full++
+			rejected++
 		}
 	}
-	if all := apitest.Run(t, h, api.Do.ListConnectionRequests, apitest.At(org)).Requests; len(all) != directory.MaxConnectionRequests || full != 5 {
-		t.Fatalf("%d requests, %d refused", len(all), full)
+	if all := apitest.Run(t, h, api.Do.ListConnectionRequests, apitest.AsOperator(org)).Requests; len(all) != directory.MaxConnectionRequests || rejected != 5 {
+		t.Fatalf("%d requests, %d refused", len(all), rejected)
 	}
 }
 
 // Of many activations at once one counts; the others find the request in force.
-func TestStepConnectionRequest_atOnce(t *testing.T) {
+func TestStepConnectionRequest_onlyOneConcurrentActivationSucceeds(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), intoForce[:2]...)
+	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
 	apitest.WantOneWinner(t, directory.KindConflict, "state", func(int) error {
 		_, err := api.Run(t.Context(), h.Service, api.Do.ActivateConnectionRequest, apitest.AsOwner(org, r.ID), api.ConnectionRequestStep{})
 		return err
@@ -440,7 +440,7 @@ func TestReviewConnectionRequests(t *testing.T) {
 	}
 	seen := map[string]bool{}
 	apitest.EachPage(2, func(p api.Paging) api.NextPage {
-		page := apitest.Run(t, h, api.Do.ReviewConnectionRequests, apitest.At(), api.ConnectionRequestQuery{State: "submitted", Paging: p})
+		page := apitest.Run(t, h, api.Do.ReviewConnectionRequests, apitest.AsOperator(), api.ConnectionRequestQuery{State: "submitted", Paging: p})
 		for _, r := range page.Requests {
 			if r.State != "submitted" || seen[r.Organization.Slug] || len(r.Changes) == 0 {
 				t.Fatalf("listed %+v", r)
@@ -452,30 +452,30 @@ func TestReviewConnectionRequests(t *testing.T) {
 	if len(seen) != 3 {
 		t.Fatalf("seen %v", seen)
 	}
-	if all := apitest.Run(t, h, api.Do.ReviewConnectionRequests, apitest.At()).Requests; len(all) != 6 {
+	if all := apitest.Run(t, h, api.Do.ReviewConnectionRequests, apitest.AsOperator()).Requests; len(all) != 6 {
 		t.Fatalf("all are %d", len(all))
 	}
-	apitest.WantRefusal(t, h, api.Do.ReviewConnectionRequests, apitest.At(), directory.KindInvalid, "page_token", api.ConnectionRequestQuery{Paging: api.Paging{PageToken: "AAAA"}})
+	apitest.WantRejected(t, h, api.Do.ReviewConnectionRequests, apitest.AsOperator(), directory.KindInvalid, "page_token", api.ConnectionRequestQuery{Paging: api.Paging{PageToken: "AAAA"}})
 }
 
-func TestConnectionRequest_plan(t *testing.T) {
+func TestConnectionRequest_requiresPlanWithSignIn(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
 	syncOnly := api.Plan{Name: "sync-only", SCIM: true}
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{syncOnly}, DefaultPlan: syncOnly.Name})
-	apitest.WantRefusal(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindForbidden, "", apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
-	apitest.WantRefusal(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindForbidden, "")
+	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindForbidden, "", apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
+	apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindForbidden, "")
 }
 
 func TestCheckConnectionRequest(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
-	if discovery := apitest.Run(t, h, api.Do.CheckConnectionRequest, apitest.At(org, r.ID)); discovery.TokenEndpoint != issuer.URL+"/token" {
+	if discovery := apitest.Run(t, h, api.Do.CheckConnectionRequest, apitest.AsOperator(org, r.ID)); discovery.TokenEndpoint != issuer.URL+"/token" {
 		t.Fatalf("%+v", discovery)
 	}
 	issuer.Set("issuer", "https://evil.example")
-	apitest.WantRefusal(t, h, api.Do.CheckConnectionRequest, apitest.At(org, r.ID), directory.KindInvalid, "issuer")
-	apitest.WantRefusal(t, h, api.Do.CheckConnectionRequest, apitest.At(h.CreateOrganization(t, "other"), r.ID), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.CheckConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindInvalid, "issuer")
+	apitest.WantRejected(t, h, api.Do.CheckConnectionRequest, apitest.AsOperator(h.CreateOrganization(t, "other"), r.ID), directory.KindNotFound, "")
 }

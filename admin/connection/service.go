@@ -21,12 +21,12 @@ type Deps struct {
 	DNS      *egress.Resolver // looks up domain verification records
 	NewID    func() string
 	Now      func() time.Time
-	// Refuses reports whether the identity provider rejects a connection's newest client secret, and whether it rejects all of them.
-	Refuses func(context.Context, *directory.Connection) (newest, all bool)
+	// RejectsSecrets reports whether the identity provider rejects a connection's newest client secret, and whether it rejects all of them.
+	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)
 	// LocksOut reports whether a user can sign in before a change but not after it.
 	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool
 	// ChangeOrganization applies a JSON patch to an organization in the given ledger. Sign-in previews call it with a temporary copy.
-	ChangeOrganization func(ctx context.Context, l ledger.Ledger, at api.At, document string) (api.Organization, error)
+	ChangeOrganization func(ctx context.Context, l ledger.Ledger, call api.Call, document string) (api.Organization, error)
 }
 
 // Service manages connections, connection requests and domains. It is safe for concurrent use. Its errors are *directory.Error.

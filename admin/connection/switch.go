@@ -9,40 +9,40 @@ import (
 	"domicile/internal/api"
 )
 
-// switchConnection returns the operation that turns a connection on or off as it is; one that is so already stays. The request that is in
+// setConnectionEnabled returns the operation that turns a connection on or off as it is; one that is so already stays. The request that is in
 // force for it goes along. Errors: KindNotFound; when it is turned on also KindForbidden where the plan does not include sign-in, and KindConflict
 // where one of its domains leads to another connection by now.
-func (s *Service) switchConnection(on bool) api.Method[api.None, api.Connection] {
-	return func(ctx context.Context, at api.At, _ api.None) (api.Connection, error) {
-		err := s.Change(ctx, at, func(view *state.View, o *state.Organization) error {
-			old, err := connectionOf(o, at)
-			if err != nil || old.Enabled == on {
+func (s *Service) setConnectionEnabled(enabled bool) api.Method[api.None, api.Connection] {
+	return func(ctx context.Context, call api.Call, _ api.None) (api.Connection, error) {
+		err := s.Change(ctx, call, func(view *state.View, o *state.Organization) error {
+			old, err := findConnection(o, call)
+			if err != nil || old.Enabled == enabled {
 				return err
 			}
 			next := *old
-			next.Enabled = on
-			if on {
-				if err := directory.Together(maySignIn(view, o, ""), free(o, &next)); err != nil {
+			next.Enabled = enabled
+			if enabled {
+				if err := directory.JoinErrors(checkPlanAllowsSignIn(view, o, ""), checkConflicts(o, &next)); err != nil {
 					return err
 				}
 			}
-			request, to := requestToSwitch(o, &next)
+			request, to := findRequestToToggle(o, &next)
 			if request == nil {
-				return s.writeConnection(ctx, at, &next)
+				return s.writeConnection(ctx, call, &next)
 			}
-			_, err = s.Propose(ctx, at, &command.StepConnectionRequest{ID: request.ID, ExpectVersion: request.Version, To: to})
+			_, err = s.Propose(ctx, call, &command.StepConnectionRequest{ID: request.ID, ExpectVersion: request.Version, To: to})
 			return err
 		})
 		if err != nil {
 			return api.Connection{}, err
 		}
-		return s.getConnection(ctx, at, api.None{})
+		return s.getConnection(ctx, call, api.None{})
 	}
 }
 
-// requestToSwitch finds the request whose step turns a connection on or off: the one in force, or that was last; nil: there is none, because
+// findRequestToToggle finds the request whose step turns a connection on or off: the one in force, or that was last; nil: there is none, because
 // the operator made the connection, or turned it off without a request.
-func requestToSwitch(o *state.Organization, next *directory.Connection) (found *directory.ConnectionRequest, to directory.ConnectionRequestState) {
+func findRequestToToggle(o *state.Organization, next *directory.Connection) (found *directory.ConnectionRequest, to directory.ConnectionRequestState) {
 	for request := range o.ConnectionRequests() {
 		switch {
 		case request.Connection != next.ID:

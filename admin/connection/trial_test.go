@@ -11,30 +11,30 @@ import (
 )
 
 // A preview says who would be locked out, and changes nothing. Owners may only require what has worked once.
-func TestPreviewSignIn(t *testing.T) {
+func TestPreviewSignIn_listsLockedOutUsers(t *testing.T) {
 	h := newHarness(t)
-	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
 	}}).ID
-	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "ann@acme.example"})
-	apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "guest@elsewhere.example"})
-	h.Ledger.Must(directory.OrganizationID(org), &command.PutConnection{ // whose provider is for another domain
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"})
+	apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "guest@elsewhere.example"})
+	h.Ledger.MustApply(directory.OrganizationID(org), &command.PutConnection{ // whose provider is for another domain
 		ID: "connection", Issuer: "https://idp.example", ClientID: "x", Enabled: true, Domains: []string{"other.example"},
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
 	before := h.Ledger.FSM.View().Digest()
-	preview := apitest.Run(t, h, api.Do.PreviewSignIn, apitest.At(org), api.SignInTrial{RequireSSO: true})
-	if preview.LockedOut != 1 || len(preview.People) != 1 || preview.People[0].ID != ann.ID || preview.Worked != nil {
+	preview := apitest.Run(t, h, api.Do.PreviewSignIn, apitest.AsOperator(org), api.SignInTrial{RequireSSO: true})
+	if preview.LockedOut != 1 || len(preview.People) != 1 || preview.People[0].ID != ann.ID || preview.LastSignIn != nil {
 		t.Errorf("%+v, want ann locked out", preview)
 	}
-	if all := apitest.Run(t, h, api.Do.PreviewSignIn, apitest.At(org), api.SignInTrial{Suspended: true}); all.LockedOut != 2 {
+	if all := apitest.Run(t, h, api.Do.PreviewSignIn, apitest.AsOperator(org), api.SignInTrial{Suspended: true}); all.LockedOut != 2 {
 		t.Errorf("%+v, want both locked out by a suspension", all)
 	}
 	if h.Ledger.FSM.View().Digest() != before {
 		t.Error("the preview changed something")
 	}
 	for name, in := range map[string]api.SignInTrial{"nothing": {}, "two changes": {RequireSSO: true, Domain: "acme.example"}} {
-		if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, apitest.At(org), in); directory.KindOf(err) != directory.KindInvalid {
+		if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, apitest.AsOperator(org), in); directory.KindOf(err) != directory.KindInvalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -46,7 +46,7 @@ func TestPreviewSignIn(t *testing.T) {
 	apitest.WantError(t, err, directory.KindConflict, "sign_in.require_sso")
 }
 
-func TestPreviewSignIn_followsTheRulesOfSignIn(t *testing.T) {
+func TestPreviewSignIn_matchesSignInRules(t *testing.T) {
 	main, sub := []string{"acme.example"}, []string{"sub.example"}
 	for name, c := range map[string]struct {
 		main, second []string // the domains of the connections
@@ -61,12 +61,12 @@ func TestPreviewSignIn_followsTheRulesOfSignIn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
-			org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.At(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
+			org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
 				Name: "Acme", Domains: slices.Concat(main, sub),
 			}}).ID
 			for i, id := range []directory.ConnectionID{"main", "second"} {
 				h.Ledger.Advance(day)
-				h.Ledger.Must(directory.OrganizationID(org), &command.PutConnection{
+				h.Ledger.MustApply(directory.OrganizationID(org), &command.PutConnection{
 					ID: id, Issuer: "https://" + string(id) + ".example", ClientID: "x", Enabled: true, Domains: [][]string{c.main, c.second}[i],
 					ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 				})
@@ -74,15 +74,15 @@ func TestPreviewSignIn_followsTheRulesOfSignIn(t *testing.T) {
 			for name, domain := range map[string]string{
 				"linked": "acme.example", "new": "acme.example", "subsidiary": "sub.example", "contractor": "a.example", "guest": "b.example",
 			} {
-				h.Ledger.Must(directory.OrganizationID(org), &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
+				h.Ledger.MustApply(directory.OrganizationID(org), &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
 					Active: true, UserName: name, UserNameKey: name, ExternalID: "id of " + name, Emails: []string{name + "@" + domain}, Attributes: "{}",
 				}})
 			}
-			apitest.Run(t, h, api.Do.InviteUser, apitest.At(org), api.NewUser{Email: "invited@acme.example"})
+			apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "invited@acme.example"})
 			h.SignIn(t, h.StoredConnection(t, org, "main"), "linked", "1")
 			h.SignIn(t, h.StoredConnection(t, org, "second"), "guest", "2")
 
-			preview := apitest.Run(t, h, api.Do.PreviewSignIn, apitest.At(org), api.SignInTrial{Connection: c.disable})
+			preview := apitest.Run(t, h, api.Do.PreviewSignIn, apitest.AsOperator(org), api.SignInTrial{Connection: c.disable})
 			var got []string
 			for _, person := range preview.People {
 				if person.Locked {

@@ -6,18 +6,18 @@ import (
 )
 
 // CanRead reports whether the caller may have an attribute that is not withheld: a key only if it is on its list.
-func CanRead(at api.At, name string) bool {
-	return len(at.Rights) == 0 || directory.Lists(at.Attributes, name)
+func CanRead(call api.Call, name string) bool {
+	return len(call.Rights) == 0 || directory.ListsAttribute(call.Attributes, name)
 }
 
 // CheckList checks a new list of attributes that the caller gives an application, key or webhook. A key cannot pass on attributes that it
 // does not get itself. Errors: KindInvalid, KindTooLarge, KindForbidden.
-func CheckList(at api.At, list, before []string) error {
+func CheckList(call api.Call, list, before []string) error {
 	if err := directory.ValidateAttributes("attributes", list); err != nil {
 		return err
 	}
 	for _, name := range list {
-		if !directory.Lists(before, name) && !CanRead(at, name) {
+		if !directory.ListsAttribute(before, name) && !CanRead(call, name) {
 			return directory.Errorf(directory.KindForbidden, "attributes", "the key that asks does not get the attribute %s, and cannot give it", name)
 		}
 	}

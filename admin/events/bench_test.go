@@ -17,10 +17,10 @@ import (
 func BenchmarkAttributes(b *testing.B) {
 	const people = 1000
 	l := admintest.NewLedger(b)
-	l.Must(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
+	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
 	for i := range people {
 		name := fmt.Sprintf("person%d@acme.example", i)
-		l.Must(acme, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
+		l.MustApply(acme, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
 			Active: true, UserName: name, UserNameKey: name, Emails: []string{name},
 			Attributes: `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"` + name + `","name":{"familyName":"Lovelace","givenName":"Ada"},` +
 				`"title":"Analyst","locale":"en-GB","timezone":"Europe/London","active":true,"emails":[{"value":"` + name + `","type":"work","primary":true}],` +
@@ -32,7 +32,7 @@ func BenchmarkAttributes(b *testing.B) {
 	for _, list := range [][]string{nil, {"title", "department"}, directory.StandardAttributes()} {
 		b.Run(fmt.Sprint(len(list), " listed"), func(b *testing.B) {
 			for b.Loop() {
-				if err := s.Snapshot(b.Context(), api.At{Caller: api.Caller{Attributes: list}}, func(e api.Event) error { return out.Encode(e) }); err != nil {
+				if err := s.Snapshot(b.Context(), api.Call{Caller: api.Caller{Attributes: list}}, func(e api.Event) error { return out.Encode(e) }); err != nil {
 					b.Fatal(err)
 				}
 			}

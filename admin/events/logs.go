@@ -14,10 +14,10 @@ import (
 
 // Log rows are merged into a feed when it is read. Their positions come after all events of the same seq.
 const (
-	placeRegion  = 1 << 29
-	placeAudit   = 1 << 30
-	placeSignIn  = 2 << 30
-	placeRefusal = 3 << 30
+	offsetRegion  = 1 << 29
+	offsetAudit   = 1 << 30
+	offsetSignIn  = 2 << 30
+	offsetRefusal = 3 << 30
 )
 
 // Types of events that are rows of a log.
@@ -27,44 +27,46 @@ const (
 	typeRefusal = "sign-in.refused"
 )
 
-// firstAfter collects the first events after a position, in order, from any number of logs.
-type firstAfter struct {
+// merger collects the first events after a position, in order, from any number of logs.
+type merger struct {
 	after  directory.EventPosition
 	size   int
-	events []Placed
+	events []PositionedEvent
 }
 
-// take adds from one log, which is in order.
-func (f *firstAfter) take(log iter.Seq[Placed]) {
+// add adds from one log, which is in order.
+func (m *merger) add(log iter.Seq[PositionedEvent]) {
 	for row := range log {
-		i := sort.Search(len(f.events), func(i int) bool { return row.Place.Before(f.events[i].Place) })
-		if i == f.size {
+		i := sort.Search(len(m.events), func(i int) bool { return row.Position.Before(m.events[i].Position) })
+		if i == m.size {
 			return
 		}
-		if f.after.Before(row.Place) {
-			f.events = slices.Insert(f.events[:min(len(f.events), f.size-1)], i, row)
+		if m.after.Before(row.Position) {
+			m.events = slices.Insert(m.events[:min(len(m.events), m.size-1)], i, row)
 		}
 	}
 }
 
-// takeLogs adds from an organization's logs, from a seq on.
-func (f *firstAfter) takeLogs(o *state.Organization, seq uint64) {
-	f.take(collections.MapSeq(o.AuditFrom(seq), func(row *directory.AuditRow) Placed { return auditEvent(o.Record(), placeAudit, row) }))
-	f.take(collections.MapSeq(o.SignInsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
-	f.take(collections.MapSeq(o.RefusalsFrom(seq), func(row *directory.SignIn) Placed { return signInEvent(o, row) }))
+// addLogs adds from an organization's logs, from a seq on.
+func (m *merger) addLogs(o *state.Organization, seq uint64) {
+	m.add(collections.MapSeq(o.AuditFrom(seq), func(row *directory.AuditRow) PositionedEvent { return auditEvent(o.Record(), offsetAudit, row) }))
+	m.add(collections.MapSeq(o.SignInsFrom(seq), func(row *directory.SignIn) PositionedEvent { return signInEvent(o, row) }))
+	m.add(collections.MapSeq(o.RefusalsFrom(seq), func(row *directory.SignIn) PositionedEvent { return signInEvent(o, row) }))
 }
 
-// takeAllLogs adds from the region's own log, and from those of all organizations.
-func (f *firstAfter) takeAllLogs(view *state.View) {
-	f.take(collections.MapSeq(view.RegionAuditFrom(f.after.Seq), func(row *directory.AuditRow) Placed { return auditEvent(new(directory.Organization), placeRegion, row) }))
+// addAllLogs adds from the region's own log, and from those of all organizations.
+func (m *merger) addAllLogs(view *state.View) {
+	m.add(collections.MapSeq(view.RegionAuditFrom(m.after.Seq), func(row *directory.AuditRow) PositionedEvent {
+		return auditEvent(new(directory.Organization), offsetRegion, row)
+	}))
 	for o := range view.Organizations() {
-		f.takeLogs(o, sinceArrival(view, o, f.after.Seq))
+		m.addLogs(o, clampToArrival(view, o, m.after.Seq))
 	}
 }
 
-// sinceArrival returns seq, or the seq of the organization's last arrival by a move if that is higher. Rows from before the arrival have
+// clampToArrival returns seq, or the seq of the organization's last arrival by a move if that is higher. Rows from before the arrival have
 // positions of another cluster.
-func sinceArrival(view *state.View, o *state.Organization, seq uint64) uint64 {
+func clampToArrival(view *state.View, o *state.Organization, seq uint64) uint64 {
 	if view.Tombstone(o.Record().ID).Arrived == 0 {
 		return seq
 	}
@@ -76,42 +78,42 @@ func sinceArrival(view *state.View, o *state.Organization, seq uint64) uint64 {
 	return seq
 }
 
-func auditEvent(of *directory.Organization, place uint32, row *directory.AuditRow) Placed {
-	return placed(of, directory.EventPosition{Seq: row.Seq, Ordinal: place + row.Ordinal, At: row.At}, api.Event{
+func auditEvent(org *directory.Organization, offset uint32, row *directory.AuditRow) PositionedEvent {
+	return newPositionedEvent(org, directory.EventPosition{Seq: row.Seq, Ordinal: offset + row.Ordinal, At: row.At}, api.Event{
 		Type: typeAudit + row.Event, Cause: &api.EventCause{Actor: row.Actor}, Log: &api.EventLog{Subject: row.Subject, Detail: row.Detail},
 	})
 }
 
-func signInEvent(o *state.Organization, row *directory.SignIn) Placed {
+func signInEvent(o *state.Organization, row *directory.SignIn) PositionedEvent {
 	event := api.Event{Type: typeSignIn, Log: &api.EventLog{
-		Subject: cmp.Or(string(row.User), row.Email), Detail: cmp.Or(row.CommonReason(), row.Way.String()), Agent: row.Agent, Address: row.Address,
+		Subject: cmp.Or(string(row.User), row.Email), Detail: cmp.Or(row.GeneralReason(), row.Method.String()), Agent: row.Agent, Address: row.Address,
 	}}
-	place := directory.EventPosition{Seq: row.Seq, Ordinal: placeSignIn + row.Ordinal, At: row.At}
-	if row.Refused() {
-		event.Type, place.Ordinal = typeRefusal, placeRefusal+row.Ordinal
+	pos := directory.EventPosition{Seq: row.Seq, Ordinal: offsetSignIn + row.Ordinal, At: row.At}
+	if row.IsRefusal() {
+		event.Type, pos.Ordinal = typeRefusal, offsetRefusal+row.Ordinal
 	}
-	return placed(o.Record(), place, event)
+	return newPositionedEvent(o.Record(), pos, event)
 }
 
-func placed(of *directory.Organization, place directory.EventPosition, event api.Event) Placed {
-	event.ID, event.Time, event.Organization, event.ReferenceID = Cursor(place), place.At.UTC(), string(of.ID), of.ReferenceID
-	return Placed{Event: event, Place: place}
+func newPositionedEvent(org *directory.Organization, pos directory.EventPosition, event api.Event) PositionedEvent {
+	event.ID, event.Time, event.Organization, event.ReferenceID = Cursor(pos), pos.At.UTC(), string(org.ID), org.ReferenceID
+	return PositionedEvent{Event: event, Position: pos}
 }
 
-// logRow reports whether a position belongs to a row that is still in an organization's log. Without an organization, any past position is
+// isLogPosition reports whether a position belongs to a row that is still in an organization's log. Without an organization, any past position is
 // accepted, because a log is deleted with its organization.
-func logRow(view *state.View, o *state.Organization, at directory.EventPosition) bool {
-	if at.Ordinal < placeRegion || o == nil {
-		return at.Ordinal >= placeRegion && at.Seq <= view.Seq()
+func isLogPosition(view *state.View, o *state.Organization, pos directory.EventPosition) bool {
+	if pos.Ordinal < offsetRegion || o == nil {
+		return pos.Ordinal >= offsetRegion && pos.Seq <= view.Seq()
 	}
 	if view.Tombstone(o.Record().ID).Deleted != 0 { // The log was restored with the organization, but the events after the row are lost.
-		for row := range o.AuditFrom(at.Seq + 1) {
+		for row := range o.AuditFrom(pos.Seq + 1) {
 			if row.Event == "organization.restored" {
 				return false
 			}
 		}
 	}
-	next := firstAfter{after: directory.EventPosition{Seq: at.Seq, Ordinal: at.Ordinal - 1}, size: 1}
-	next.takeLogs(o, at.Seq)
-	return len(next.events) > 0 && next.events[0].Place == at
+	next := merger{after: directory.EventPosition{Seq: pos.Seq, Ordinal: pos.Ordinal - 1}, size: 1}
+	next.addLogs(o, pos.Seq)
+	return len(next.events) > 0 && next.events[0].Position == pos
 }

@@ -18,60 +18,60 @@ import (
 
 const acme = "acme"
 
-func person(l *fsmtest.Ledger, name string) {
-	l.Must(acme, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
+func createUser(l *fsmtest.Ledger, name string) {
+	l.MustApply(acme, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: name, UserNameKey: name, Attributes: "{}",
 	}})
 }
 
 // After a restoration, an event that the region does not know any more leads to a snapshot, however far the region has come since.
-func TestList_afterARestoration(t *testing.T) {
+func TestList_rejectsCursorLostInRestore(t *testing.T) {
 	l := admintest.NewLedger(t)
-	l.Must(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
+	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
 	var backup bytes.Buffer
 	if err := l.FSM.View().Snapshot(&backup); err != nil {
 		t.Fatal(err)
 	}
-	s, at := events.New(l), api.At{Organization: acme}
-	person(l, "ada")
-	heard, err := s.List(t.Context(), at, api.EventQuery{})
-	if err != nil || len(heard.Events) != 3 {
-		t.Fatalf("%+v, %v", heard, err)
+	s, call := events.New(l), api.Call{Organization: acme}
+	createUser(l, "ada")
+	received, err := s.List(t.Context(), call, api.EventQuery{})
+	if err != nil || len(received.Events) != 3 {
+		t.Fatalf("%+v, %v", received, err)
 	}
 	if err := l.FSM.Restore(io.NopCloser(&backup)); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(time.Millisecond) // the two histories differ by their times
 	for i := range 3 {
-		person(l, fmt.Sprint("alan", i))
-		if _, err := s.List(t.Context(), at, api.EventQuery{After: heard.Next}); directory.KindOf(err) != directory.KindGone {
+		createUser(l, fmt.Sprint("alan", i))
+		if _, err := s.List(t.Context(), call, api.EventQuery{After: received.Next}); directory.KindOf(err) != directory.KindGone {
 			t.Errorf("%d people later: %v", i+1, err)
 		}
 	}
-	if _, err := s.List(t.Context(), at, api.EventQuery{After: heard.Events[0].ID}); err != nil {
+	if _, err := s.List(t.Context(), call, api.EventQuery{After: received.Events[0].ID}); err != nil {
 		t.Errorf("an event from before the backup: %v", err)
 	}
 }
 
 // A reader of the region's feed learns that an organization was deleted, and misses no other events.
-func TestList_organizationDeleted(t *testing.T) {
+func TestList_reportsDeletedOrganization(t *testing.T) {
 	l := admintest.NewLedger(t)
 	s := events.New(l)
-	var heard []string // the ids of all events until then
+	var eventIDs []string // the ids of all events until then
 	for _, id := range []directory.OrganizationID{"other", acme} {
-		l.Must(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
+		l.MustApply(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
 	}
-	person(l, "ada")
-	all, err := s.List(t.Context(), api.At{}, api.EventQuery{})
+	createUser(l, "ada")
+	all, err := s.List(t.Context(), api.Call{}, api.EventQuery{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, event := range all.Events {
-		heard = append(heard, event.ID)
+		eventIDs = append(eventIDs, event.ID)
 	}
-	l.Must(acme, &command.DeleteOrganization{})
-	for i, after := range heard {
-		page, err := s.List(t.Context(), api.At{}, api.EventQuery{After: after})
+	l.MustApply(acme, &command.DeleteOrganization{})
+	for i, after := range eventIDs {
+		page, err := s.List(t.Context(), api.Call{}, api.EventQuery{After: after})
 		last := len(page.Events) - 1
 		if err != nil || last < 0 || page.Events[last].Type != "organization.deleted" || last > 1 {
 			t.Errorf("after event %d: %+v, %v", i, page.Events, err)
@@ -83,18 +83,18 @@ func TestList_organizationDeleted(t *testing.T) {
 func TestList_readerWhoMissedAnExpiredDeletionMustReadASnapshot(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []directory.OrganizationID{"other", acme} {
-		l.Must(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
+		l.MustApply(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
 	}
 	s := events.New(l)
-	read, err := s.List(t.Context(), api.At{}, api.EventQuery{})
+	read, err := s.List(t.Context(), api.Call{}, api.EventQuery{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.Must("other", &command.DeleteOrganization{})
+	l.MustApply("other", &command.DeleteOrganization{})
 	l.Advance(31 * 24 * time.Hour)
-	person(l, "ada")
-	person(l, "bob")
-	if page, err := s.List(t.Context(), api.At{}, api.EventQuery{After: read.Next}); directory.KindOf(err) != directory.KindGone {
+	createUser(l, "ada")
+	createUser(l, "bob")
+	if page, err := s.List(t.Context(), api.Call{}, api.EventQuery{After: read.Next}); directory.KindOf(err) != directory.KindGone {
 		t.Errorf("the reader got %+v, %v", page.Events, err)
 	}
 	var snapshot bytes.Buffer
@@ -102,34 +102,34 @@ func TestList_readerWhoMissedAnExpiredDeletionMustReadASnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	restored, err := state.Restore(&snapshot, l.FSM.View().Identity(), command.MaxLevel)
-	if err != nil || restored.EventsLost() != l.FSM.View().EventsLost() {
+	if err != nil || restored.EventsDroppedUpTo() != l.FSM.View().EventsDroppedUpTo() {
 		t.Errorf("a snapshot of the ledger lacks the position: %v", err)
 	}
 }
 
 // A feed over its bound forgets its oldest events, and says so to those who have not read them.
-func TestList_beyondTheBound(t *testing.T) {
+func TestList_dropsOldestEventsOverLimit(t *testing.T) {
 	l := admintest.NewLedger(t)
-	l.Must("", &command.PutSettings{SettingsFields: command.SettingsFields{EventMegabytes: 1}})
-	l.Must(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
-	s, at := events.New(l), api.At{Organization: acme}
-	first, err := s.List(t.Context(), at, api.EventQuery{})
+	l.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{EventMegabytes: 1}})
+	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
+	s, apiCall := events.New(l), api.Call{Organization: acme}
+	first, err := s.List(t.Context(), apiCall, api.EventQuery{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range 2000 {
-		person(l, fmt.Sprint("person", i))
+		createUser(l, fmt.Sprint("person", i))
 	}
-	for _, whose := range []api.At{at, {}} {
-		if _, err := s.List(t.Context(), whose, api.EventQuery{After: first.Next}); directory.KindOf(err) != directory.KindGone {
-			t.Errorf("events of %q that are gone: %v", whose.Organization, err)
+	for _, call := range []api.Call{apiCall, {}} {
+		if _, err := s.List(t.Context(), call, api.EventQuery{After: first.Next}); directory.KindOf(err) != directory.KindGone {
+			t.Errorf("events of %q that are gone: %v", call.Organization, err)
 		}
-		if kept, err := s.List(t.Context(), whose, api.EventQuery{After: "oldest"}); err != nil || len(kept.Events) != 200 || !kept.More {
-			t.Errorf("what is kept of %q: %d events, %v", whose.Organization, len(kept.Events), err)
+		if page, err := s.List(t.Context(), call, api.EventQuery{After: "oldest"}); err != nil || len(page.Events) != 200 || !page.More {
+			t.Errorf("what is kept of %q: %d events, %v", call.Organization, len(page.Events), err)
 		}
-		last, err := s.List(t.Context(), whose, api.EventQuery{Last: 10})
+		last, err := s.List(t.Context(), call, api.EventQuery{Last: 10})
 		if err != nil || len(last.Events) != 10 || last.More {
-			t.Errorf("the last ten of %q: %d, %v", whose.Organization, len(last.Events), err)
+			t.Errorf("the last ten of %q: %d, %v", call.Organization, len(last.Events), err)
 		}
 	}
 }
@@ -139,9 +139,9 @@ func FuzzParseCursor(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		place, err := events.ParseCursor(text)
-		if err == nil && text != "" && events.Cursor(place) != text {
-			t.Errorf("%q is read as %+v, which is %q", text, place, events.Cursor(place))
+		pos, err := events.ParseCursor(text)
+		if err == nil && text != "" && events.Cursor(pos) != text {
+			t.Errorf("%q is read as %+v, which is %q", text, pos, events.Cursor(pos))
 		}
 	})
 }

@@ -9,23 +9,23 @@ import (
 	"domicile/internal/api"
 )
 
-// sources names who owns a user.
-var sources = [...]string{
+// sourceNames names who owns a user.
+var sourceNames = [...]string{
 	directory.SourceSCIM: "scim", directory.SourceInvited: "invited", directory.SourceRoot: "root", directory.SourceJIT: "jit",
 }
 
-// unfold expands rows into events, one for each person in a row, starting after a position. People have the listed attributes.
-func unfold(view *state.View, attributes []string, rows iter.Seq[*directory.EventRow], after directory.EventPosition) iter.Seq[Placed] {
-	return func(yield func(Placed) bool) {
+// expandRows expands rows into events, one for each person in a row, starting after a position. People have the listed attributes.
+func expandRows(view *state.View, attributes []string, rows iter.Seq[*directory.EventRow], after directory.EventPosition) iter.Seq[PositionedEvent] {
+	return func(yield func(PositionedEvent) bool) {
 		for row := range rows {
 			first := uint32(0)
 			if row.Seq == after.Seq && row.Ordinal <= after.Ordinal && after.Seq != 0 {
 				first = after.Ordinal - row.Ordinal + 1
 			}
 			o, _ := view.Organization(row.Organization)
-			for i := first; i < uint32(row.Events()); i++ { //nolint:gosec // as many as EventPosition counts
-				event := Placed{Event: show(o, row, attributes), Place: row.Place(int(i)), Kind: row.Kind}
-				event.ID = Cursor(event.Place)
+			for i := first; i < uint32(row.EventCount()); i++ { //nolint:gosec // as many as EventPosition counts
+				event := PositionedEvent{Event: toAPIEvent(o, row, attributes), Position: row.PositionOf(int(i)), Kind: row.Kind}
+				event.ID = Cursor(event.Position)
 				if len(row.People) > 0 && o != nil {
 					id, reference, _ := o.IDsByNumber(row.People[i])
 					event.User = &api.EventUser{ID: string(id), ReferenceID: reference}
@@ -38,13 +38,13 @@ func unfold(view *state.View, attributes []string, rows iter.Seq[*directory.Even
 	}
 }
 
-// show returns what all events of a row have in common.
-func show(o *state.Organization, row *directory.EventRow, attributes []string) api.Event {
+// toAPIEvent returns what all events of a row have in common.
+func toAPIEvent(o *state.Organization, row *directory.EventRow, attributes []string) api.Event {
 	event := api.Event{Type: row.Kind.String(), Time: row.At.UTC(), Organization: string(row.Organization)}
 	if row.Actor != "" {
 		event.Cause = &api.EventCause{Actor: row.Actor, Request: row.Request}
 	}
-	if row.Kind.Outlives() {
+	if row.Kind.OutlivesOrganization() {
 		event.ReferenceID = row.Reference
 	} else if o != nil {
 		event.ReferenceID = o.Record().ReferenceID
@@ -53,7 +53,7 @@ func show(o *state.Organization, row *directory.EventRow, attributes []string) a
 	switch row.Kind {
 	case directory.UserCreated, directory.UserUpdated, directory.UserActivated, directory.UserDeactivated, directory.UserDeleted, directory.UserRestored,
 		directory.UserErased:
-		event.User = showUser(o, row, attributes)
+		event.User = toAPIEventUser(o, row, attributes)
 	case directory.RoleChanged:
 		event.Role = string(row.Role)
 		for _, role := range row.Roles {
@@ -71,24 +71,24 @@ func show(o *state.Organization, row *directory.EventRow, attributes []string) a
 		event.MovedTo = row.Name
 	case directory.OrganizationCreated, directory.OrganizationUpdated, directory.OrganizationDeleted:
 		event.Name, event.Suspended = row.Name, row.Suspended
-		if o != nil && !row.Kind.Outlives() {
+		if o != nil && !row.Kind.OutlivesOrganization() {
 			event.Slug, event.Domains = o.Record().Slug, o.Record().Domains
 		}
 	}
 	return event
 }
 
-func showUser(o *state.Organization, row *directory.EventRow, attributes []string) *api.EventUser {
-	shown := &api.EventUser{ID: string(row.ID), ReferenceID: row.Reference}
+func toAPIEventUser(o *state.Organization, row *directory.EventRow, attributes []string) *api.EventUser {
+	user := &api.EventUser{ID: string(row.ID), ReferenceID: row.Reference}
 	if u := row.User; u != nil {
 		created, modified := u.Created.UTC(), u.Modified.UTC()
-		shown.UserName, shown.DisplayName, shown.Emails, shown.ExternalID = u.UserName, u.DisplayName, u.Emails, u.ExternalID
+		user.UserName, user.DisplayName, user.Emails, user.ExternalID = u.UserName, u.DisplayName, u.Emails, u.ExternalID
 		if o != nil {
 			phone := directory.PhoneNumberOf(u, cmp.Or(row.Phone, new(directory.Phone)), o.Record().Phone)
-			shown.Phone, shown.Confirmed = phone.Number, phone.Confirmed
-			shown.Verified, shown.Attributes = new(o.Record().Verifies(u)), o.Record().Disclose(u, attributes)
+			user.Phone, user.Confirmed = phone.Number, phone.Confirmed
+			user.Verified, user.Attributes = new(o.Record().IsEmailVerified(u)), o.Record().Disclose(u, attributes)
 		}
-		shown.Active, shown.Source, shown.Created, shown.Modified = &u.Active, sources[u.Source], &created, &modified
+		user.Active, user.Source, user.Created, user.Modified = &u.Active, sourceNames[u.Source], &created, &modified
 	}
-	return shown
+	return user
 }

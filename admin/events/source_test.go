@@ -11,13 +11,13 @@ import (
 )
 
 // A copy that began during the upgrade would lack what the older nodes leave out of events.
-func TestGetSource_duringAnUpgrade(t *testing.T) {
+func TestGetSource_isUnavailableDuringUpgrade(t *testing.T) {
 	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.SeventhLevel)
-	if _, err := New(l).getSource(t.Context(), api.At{}, api.None{}); directory.KindOf(err) != directory.KindUnavailable {
+	if _, err := New(l).getSource(t.Context(), api.Call{}, api.None{}); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("beside older nodes: %v", err)
 	}
-	l.Must("", &command.RaiseLevel{Level: command.EighthLevel})
-	if source, err := New(l).getSource(t.Context(), api.At{}, api.None{}); err != nil || source.Region != "us" || source.Cluster != "one" || source.Gone {
+	l.MustApply("", &command.RaiseLevel{Level: command.EighthLevel})
+	if source, err := New(l).getSource(t.Context(), api.Call{}, api.None{}); err != nil || source.Region != "us" || source.Cluster != "one" || source.Gone {
 		t.Errorf("afterwards: %+v, %v", source, err)
 	}
 }

@@ -10,14 +10,14 @@ import (
 
 const trustHint = "if the source never verifies addresses and you trust them, import with --trust-emails"
 
-// byAddress returns the existing user with the address of a row whose ids match nobody, or nil.
-func (p *Part) byAddress(a *arrival) (*directory.User, error) {
-	o := p.now()
+// findByAddress returns the existing user with the address of a row whose ids match nobody, or nil.
+func (p *Part) findByAddress(a *personRow) (*directory.User, error) {
+	o := p.currentOrg()
 	if user, ok := o.UserByName(a.UserNameKey); ok {
 		// A user name that is not an address identifies a person only to the identity provider.
 		provisioned := a.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
 		if !provisioned && directory.EmailDomain(a.UserNameKey) == "" && !slices.Contains(user.Emails, a.email()) {
-			return nil, refuse("somebody here has this user name, and a name does not identify a person: if they are the same, give them the row's id as reference id")
+			return nil, rejectf("somebody here has this user name, and a name does not identify a person: if they are the same, give them the row's id as reference id")
 		}
 		return user, nil
 	}
@@ -30,47 +30,47 @@ func (p *Part) byAddress(a *arrival) (*directory.User, error) {
 	})
 	switch {
 	case len(users) > 1:
-		return nil, refuse("several people here have this address")
+		return nil, rejectf("several people here have this address")
 	case len(users) == 1:
 		return users[0], nil
 	case a.SCIMID == "" && p.deleted[a.email()]:
-		return nil, refuse("somebody with this address was deleted here")
+		return nil, rejectf("somebody with this address was deleted here")
 	}
 	return nil, nil
 }
 
-// mayMatch refuses a match by an address that is unverified on either side.
-func (p *Part) mayMatch(user *directory.User, a *arrival) error {
+// checkEmailMatch refuses a match by an address that is unverified on either side.
+func (p *Part) checkEmailMatch(user *directory.User, a *personRow) error {
 	switch {
-	case user.EmailUnverified && p.sameRow(user, a):
+	case user.EmailUnverified && p.isRepeatedRow(user, a):
 		return nil
-	case a.unverified():
-		return refuse("the address is unverified, and somebody here has it; " + trustHint)
-	case user.EmailUnverified && !p.takesOver(user, a):
-		return refuse("somebody here was imported with this address as unverified, and may be another person: erase them, or change their address")
+	case a.isUnverified():
+		return rejectf("the address is unverified, and somebody here has it; " + trustHint)
+	case user.EmailUnverified && !p.needsHandover(user, a):
+		return rejectf("somebody here was imported with this address as unverified, and may be another person: erase them, or change their address")
 	}
 	return nil
 }
 
-// sameRow recognizes a row without ids in a second run. It must bring exactly the accounts that the user has, so that the match lets
+// isRepeatedRow recognizes a row without ids in a second run. It must bring exactly the accounts that the user has, so that the match lets
 // nobody else in.
-func (p *Part) sameRow(user *directory.User, a *arrival) bool {
-	o := p.now()
-	return a.EmailUnverified != nil && a.ID+a.ReferenceID+a.SCIMID+o.ReferenceID(directory.OfUser, string(user.ID)) == "" &&
+func (p *Part) isRepeatedRow(user *directory.User, a *personRow) bool {
+	o := p.currentOrg()
+	return a.EmailUnverified != nil && a.ID+a.ReferenceID+a.SCIMID+o.ReferenceID(directory.ReferenceUser, string(user.ID)) == "" &&
 		collections.Count(o.LinksOf(user.ID)) == len(a.Accounts) &&
-		!slices.ContainsFunc(a.Accounts, func(account api.ImportAccount) bool { return !p.linked(user, account) })
+		!slices.ContainsFunc(a.Accounts, func(account api.ImportAccount) bool { return !p.isLinked(user, account) })
 }
 
-// checkProvider refuses a new, active person with the name or address of a user whom the identity provider deleted or deactivated. The
+// checkNotDeprovisioned refuses a new, active person with the name or address of a user whom the identity provider deleted or deactivated. The
 // row's ids prove nothing: the file may be older than the provider's ids.
-func (p *Part) checkProvider(a *arrival) error {
-	o := p.now()
+func (p *Part) checkNotDeprovisioned(a *personRow) error {
+	o := p.currentOrg()
 	for _, name := range []string{a.UserNameKey, a.email()} {
 		if name == "" || !a.Active {
 			continue
 		}
 		if p.deprovisioned[name] {
-			return refuse("the identity provider deleted somebody with this name or address: let it create the person again")
+			return rejectf("the identity provider deleted somebody with this name or address: let it create the person again")
 		}
 		users := slices.Collect(o.UsersByEmail(name))
 		if user, ok := o.UserByName(name); ok {
@@ -80,7 +80,7 @@ func (p *Part) checkProvider(a *arrival) error {
 			// The files themselves may have an inactive user and an active one with the same address.
 			_, imported := o.Imported(user.ID)
 			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
-				return refuse("the identity provider deactivated %s, who has this address: activate them there", user.UserName)
+				return rejectf("the identity provider deactivated %s, who has this address: activate them there", user.UserName)
 			}
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // Draft is a ledger for one request: a copy of a view, and the steps that were taken on it. All of them are in one organization.
 type Draft struct {
 	try          ledger.Try
-	begun        uint64 // the seq of the view that it began with
+	baseSeq      uint64 // the seq of the view that it began with
 	view         *state.View
 	organization directory.OrganizationID
 	steps        []command.Payload
@@ -23,7 +23,7 @@ type Draft struct {
 
 // NewDraft begins with a view.
 func NewDraft(view *state.View, try ledger.Try) *Draft {
-	return &Draft{try: try, begun: view.Seq(), view: view}
+	return &Draft{try: try, baseSeq: view.Seq(), view: view}
 }
 
 // View implements state.Viewer.
@@ -31,20 +31,20 @@ func (d *Draft) View(context.Context, state.Freshness) (*state.View, error) { re
 
 // Propose implements command.Proposer.
 func (d *Draft) Propose(_ context.Context, c command.Command) (command.Result, error) {
-	return d.take(c.Organization, c.Payload)
+	return d.apply(c.Organization, c.Payload)
 }
 
-func (d *Draft) take(org directory.OrganizationID, step command.Payload) (command.Result, error) {
+func (d *Draft) apply(org directory.OrganizationID, step command.Payload) (command.Result, error) {
 	result, next := d.try(d.view, command.Command{Organization: org, Payload: &command.Import{Steps: []command.Payload{step}}})
 	if result.Changed {
-		d.forgetVersion(step)
+		d.clearDraftVersion(step)
 		d.view, d.organization, d.steps = next, org, append(d.steps, step)
 	}
 	return result, result.Err()
 }
 
-// forgetVersion drops an expected version that an earlier step of the draft produced: the real ledger will assign another one.
-func (d *Draft) forgetVersion(step command.Payload) {
+// clearDraftVersion drops an expected version that an earlier step of the draft produced: the real ledger will assign another one.
+func (d *Draft) clearDraftVersion(step command.Payload) {
 	var expected *uint64
 	switch step := step.(type) {
 	case *command.UpdateOrganization:
@@ -52,17 +52,17 @@ func (d *Draft) forgetVersion(step command.Payload) {
 	case *command.ReplaceUser:
 		expected = &step.ExpectVersion
 	}
-	if expected != nil && *expected > d.begun {
+	if expected != nil && *expected > d.baseSeq {
 		*expected = 0
 	}
 }
 
-// Row runs a function that takes the steps of one row, and returns the outcome. A refusal rolls all of them back; any other error is
+// ApplyRow runs a function that takes the steps of one row, and returns the outcome. A refusal rolls all of them back; any other error is
 // returned.
-func (d *Draft) Row(take func(*api.ImportOutcome) error) (api.ImportOutcome, error) {
+func (d *Draft) ApplyRow(apply func(*api.ImportOutcome) error) (api.ImportOutcome, error) {
 	before := *d
 	var row api.ImportOutcome
-	err := take(&row)
+	err := apply(&row)
 	refusal, refused := errors.AsType[*directory.Error](err)
 	switch {
 	case refused && refusal.Kind != directory.KindUnavailable && refusal.Kind != directory.KindInternal:
@@ -79,35 +79,35 @@ func (d *Draft) Row(take func(*api.ImportOutcome) error) (api.ImportOutcome, err
 
 // Commit proposes the steps, as many in one command as fit an entry of the log. Errors: KindStale where the ledger refuses one, because
 // something has changed since the view; the steps before it stay.
-func (d *Draft) Commit(ctx context.Context, to ledger.Ledger, actor string) error {
-	for left := d.steps; len(left) > 0; {
-		steps := left[:together(left)]
-		result, err := to.Put(ctx, command.Command{Organization: d.organization, Actor: actor, Payload: &command.Import{Steps: steps}})
+func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) error {
+	for remaining := d.steps; len(remaining) > 0; {
+		steps := remaining[:batchSize(remaining)]
+		result, err := target.ProposeCommand(ctx, command.Command{Organization: d.organization, Actor: actor, Payload: &command.Import{Steps: steps}})
 		switch kind := directory.KindOf(err); {
 		case kind == directory.KindConflict, kind == directory.KindNotFound, err == nil && result.Version < uint64(len(steps)):
 			return directory.Errorf(directory.KindStale, "", "the organization has changed meanwhile")
 		case err != nil:
 			return err
 		}
-		left = left[len(steps):]
+		remaining = remaining[len(steps):]
 	}
 	return nil
 }
 
-// together counts the first steps that go into one command.
-func together(steps []command.Payload) int {
+// batchSize counts the first steps that go into one command.
+func batchSize(steps []command.Payload) int {
 	size := 0
 	for i, step := range steps {
 		size += len((&command.Command{Payload: step}).Encode())
-		if i > 0 && (alone(step) || alone(steps[0]) || size > command.MaxEntryBytes || i == command.MaxImportSteps) {
+		if i > 0 && (needsOwnCommand(step) || needsOwnCommand(steps[0]) || size > command.MaxEntryBytes || i == command.MaxImportSteps) {
 			return i
 		}
 	}
 	return len(steps)
 }
 
-// alone reports whether a step gets its own row in the audit log.
-func alone(step command.Payload) bool {
+// needsOwnCommand reports whether a step gets its own row in the audit log.
+func needsOwnCommand(step command.Payload) bool {
 	switch step := step.(type) {
 	case *command.CreateOrganization, *command.UpdateOrganization, *command.PutConnection, *command.CreateToken, *command.PutSCIMPath:
 		return true

@@ -11,37 +11,37 @@ import (
 	"domicile/fsm/directory"
 )
 
-// takesOver reports whether a row hands a user over to the identity provider. It does not if an owner has taken the user from the
+// needsHandover reports whether a row hands a user over to the identity provider. It does not if an owner has taken the user from the
 // provider since an earlier run.
-func (p *Part) takesOver(user *directory.User, a *arrival) bool {
-	return a.SCIMID != "" && user.Source != directory.SourceSCIM && p.now().SCIMID(user.ID) != a.SCIMID
+func (p *Part) needsHandover(user *directory.User, a *personRow) bool {
+	return a.SCIMID != "" && user.Source != directory.SourceSCIM && p.currentOrg().SCIMID(user.ID) != a.SCIMID
 }
 
 // handOver hands a user over to the identity provider, with the id that the provider knows.
-func (p *Part) handOver(user *directory.User, a *arrival) (*directory.User, error) {
+func (p *Part) handOver(user *directory.User, a *personRow) (*directory.User, error) {
 	switch {
-	case !p.takesOver(user, a):
+	case !p.needsHandover(user, a):
 	case user.Source == directory.SourceRoot:
-		return nil, refuse("this is the root user, whom SCIM never sees")
+		return nil, rejectf("this is the root user, whom SCIM never sees")
 	case a.UserName == "":
-		return nil, refuse("the person has no user name")
-	case a.unverified() && user.EmailUnverified:
-		return nil, refuse("the address is unverified, and would count as verified once the identity provider manages the person; " + trustHint)
+		return nil, rejectf("the person has no user name")
+	case a.isUnverified() && user.EmailUnverified:
+		return nil, rejectf("the address is unverified, and would count as verified once the identity provider manages the person; " + trustHint)
 	default:
-		fields, err := p.handedOver(user, a)
+		fields, err := p.fieldsAfterHandover(user, a)
 		if err == nil {
-			user, err = p.replace(user, &command.ReplaceUser{UserFields: fields, Adopt: true})
+			user, err = p.replaceUser(user, &command.ReplaceUser{UserFields: fields, Adopt: true})
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	return user, p.identify(user.ID, a.SCIMID)
+	return user, p.setSCIMID(user.ID, a.SCIMID)
 }
 
-// handedOver returns the fields of a user after a handover. Name, address and state stay, except for a user with an unverified address,
+// fieldsAfterHandover returns the fields of a user after a handover. Name, address and state stay, except for a user with an unverified address,
 // whose name and address may be a stranger's.
-func (p *Part) handedOver(user *directory.User, a *arrival) (command.UserFields, error) {
+func (p *Part) fieldsAfterHandover(user *directory.User, a *personRow) (command.UserFields, error) {
 	if user.EmailUnverified {
 		return a.UserFields.WithActive(a.Active && user.Active), nil
 	}
@@ -49,19 +49,19 @@ func (p *Part) handedOver(user *directory.User, a *arrival) (command.UserFields,
 	if err := errors.Join(json.Unmarshal([]byte(user.Attributes.Text()), &merged), json.Unmarshal([]byte(a.Attributes), &row)); err != nil {
 		return command.UserFields{}, err
 	}
-	named := merged["name"] != nil || merged["displayName"] != nil && user.OwnName() != ""
+	hasName := merged["name"] != nil || merged["displayName"] != nil && user.PersonalName() != ""
 	// The provider looks users up by its own user name, but sign-in matches by it too: it must not bring another address in.
-	renames := a.email() != "" && a.email() == user.Email() || user.Email() == ""
+	canRename := a.email() != "" && a.email() == user.Email() || user.Email() == ""
 	maps.DeleteFunc(row, func(attribute string, _ json.RawMessage) bool {
 		switch attribute {
 		case "externalId":
 			return false
 		case "userName":
-			return !renames
+			return !canRename
 		case "emails":
 			return user.Email() != ""
 		case "name", "displayName":
-			return named || a.KeepAttributes
+			return hasName || a.KeepAttributes
 		case "active", "schemas":
 			return true
 		}
@@ -80,14 +80,14 @@ func (p *Part) handedOver(user *directory.User, a *arrival) (command.UserFields,
 	if err != nil {
 		return command.UserFields{}, err
 	}
-	fields, _, err := p.Resources.ReadUser(p.now(), resource)
+	fields, _, err := p.Resources.ReadUser(p.currentOrg(), resource)
 	return fields, err
 }
 
-// replace applies a change to a user, and returns the new record.
-func (p *Part) replace(user *directory.User, change *command.ReplaceUser) (*directory.User, error) {
+// replaceUser applies a change to a user, and returns the new record.
+func (p *Part) replaceUser(user *directory.User, change *command.ReplaceUser) (*directory.User, error) {
 	change.ID, change.ExpectVersion = user.ID, user.Version
-	err := p.must(change)
-	user, _ = p.now().User(user.ID)
+	err := p.apply(change)
+	user, _ = p.currentOrg().User(user.ID)
 	return user, err
 }

@@ -6,54 +6,54 @@ import (
 	"domicile/internal/api"
 )
 
-// Organization returns the existing organization that a request identifies, or nil, and the field that matched.
-func Organization(view *state.View, in *api.ImportOrganization) (found *directory.Organization, by string, err error) {
+// FindOrganization returns the existing organization that a request identifies, or nil, and the field that matched.
+func FindOrganization(view *state.View, in *api.ImportOrganization) (found *directory.Organization, by string, err error) {
 	if o, ok := view.OrganizationByReferenceID(in.ReferenceID); ok && in.ReferenceID != "" {
 		found = o.Record()
-		if matchOf(found, in) != "" || in.New != nil && in.New.Slug == found.Slug {
+		if matchingField(found, in) != "" || in.New != nil && in.New.Slug == found.Slug {
 			return found, "reference_id", nil
 		}
-		if others := knownAs(view, in, true); len(others) > 0 {
-			return nil, "", refuse("the id is that of organization %s, and %q is organization %s: correct one of them", found.Slug, in.KnownAs, others[0].Slug)
+		if others := matchingOrganizations(view, in, true); len(others) > 0 {
+			return nil, "", rejectf("the id is that of organization %s, and %q is organization %s: correct one of them", found.Slug, in.KnownAs, others[0].Slug)
 		}
 		return found, "reference_id", nil
 	}
-	switch all := knownAs(view, in, in.ReferenceID == ""); len(all) {
+	switch all := matchingOrganizations(view, in, in.ReferenceID == ""); len(all) {
 	case 0:
-		return nil, "", refuseMoved(view, in)
+		return nil, "", checkNotMoved(view, in)
 	case 1:
-		return all[0], matchOf(all[0], in), nil
+		return all[0], matchingField(all[0], in), nil
 	default:
-		return nil, "", refuse("%q may mean %s or %s: name the organization by its id", in.KnownAs, all[0].Slug, all[1].Slug)
+		return nil, "", rejectf("%q may mean %s or %s: name the organization by its id", in.KnownAs, all[0].Slug, all[1].Slug)
 	}
 }
 
-// refuseMoved returns an error if a request identifies an organization that has moved away. Creating it again would bring its people back
+// checkNotMoved returns an error if a request identifies an organization that has moved away. Creating it again would bring its people back
 // to this region, including those who were erased, and would hide its new address.
-func refuseMoved(view *state.View, in *api.ImportOrganization) error {
+func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 	names := []string{directory.Fold(in.KnownAs)}
 	if in.New != nil {
 		names = append(names, in.New.Slug)
 	}
-	move, _ := view.LeftWithReferenceID(in.ReferenceID)
+	move, _ := view.MovedOrganizationByReferenceID(in.ReferenceID)
 	for _, name := range names {
-		if named, left := view.Left(name); left && (named.ReferenceID == "" || in.ReferenceID == "") {
+		if named, left := view.MovedOrganization(name); left && (named.ReferenceID == "" || in.ReferenceID == "") {
 			move = named
 		}
 	}
 	if move == nil {
 		return nil
 	}
-	return refuse("organization %s has moved to %s, cluster %s: import it there", move.Slug, move.Other.Region.URL, move.Other.ID)
+	return rejectf("organization %s has moved to %s, cluster %s: import it there", move.Slug, move.Other.Region.URL, move.Other.ID)
 }
 
-// knownAs lists the organizations that in.KnownAs matches. Those with a reference id are included only if referenced is set. A name
+// matchingOrganizations lists the organizations that in.KnownAs matches. Those with a reference id are included only if referenced is set. A name
 // counts only if nothing else matches.
-func knownAs(view *state.View, in *api.ImportOrganization, referenced bool) []*directory.Organization {
+func matchingOrganizations(view *state.View, in *api.ImportOrganization, includeReferenced bool) []*directory.Organization {
 	var exact, named []*directory.Organization
 	for o := range view.Organizations() {
-		switch by := matchOf(o.Record(), in); {
-		case by == "" || !referenced && o.Record().ReferenceID != "":
+		switch by := matchingField(o.Record(), in); {
+		case by == "" || !includeReferenced && o.Record().ReferenceID != "":
 		case by == "name":
 			named = append(named, o.Record())
 		default:
@@ -66,8 +66,8 @@ func knownAs(view *state.View, in *api.ImportOrganization, referenced bool) []*d
 	return named
 }
 
-// matchOf returns the field of an organization that in.KnownAs matches, or "".
-func matchOf(org *directory.Organization, in *api.ImportOrganization) string {
+// matchingField returns the field of an organization that in.KnownAs matches, or "".
+func matchingField(org *directory.Organization, in *api.ImportOrganization) string {
 	switch key := directory.Fold(in.KnownAs); {
 	case key == "":
 		return ""

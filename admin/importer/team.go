@@ -15,30 +15,30 @@ type team struct {
 	group directory.ResourceID // empty: not a group of the identity provider
 }
 
-func (p *Part) team(in *api.ImportTeam, row *api.ImportOutcome) (team, error) {
+func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, error) {
 	var fields command.GroupFields
 	if len(in.Resource) > 0 {
-		var leftOut []string
+		var ignored []string
 		var err error
-		if fields, leftOut, err = p.Resources.ReadGroup(p.now(), in.Resource); err != nil {
+		if fields, ignored, err = p.Resources.ReadGroup(p.currentOrg(), in.Resource); err != nil {
 			return team{}, err
 		}
-		noteLeftOut(row, leftOut)
+		noteIgnoredAttributes(row, ignored)
 	}
-	find := p.teamByHand
+	find := p.findOrCreateTeam
 	if in.SCIMID != "" {
-		find = p.group
+		find = p.findOrCreateGroup
 	}
 	found, err := find(in, &fields, row)
 	switch {
 	case err != nil:
-	case p.now().Has(directory.OfTeam, string(found.id)):
+	case p.currentOrg().HasUserOrTeam(directory.ReferenceTeam, string(found.id)):
 		row.ID = string(found.id)
-		if twins := p.noteTwins(found.id, row); !twins || found.group == "" { // the other one may have the reference id
-			err = p.refer(directory.OfTeam, row.ID, in.ReferenceID)
+		if duplicate := p.noteDuplicateName(found.id, row); !duplicate || found.group == "" { // the other one may have the reference id
+			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
 		}
 	case in.ReferenceID != "":
-		note(row, "without its reference id: by the organization's rules the group makes no team")
+		addNote(row, "without its reference id: by the organization's rules the group makes no team")
 	}
 	if err != nil {
 		return team{}, err
@@ -46,124 +46,124 @@ func (p *Part) team(in *api.ImportTeam, row *api.ImportOutcome) (team, error) {
 	return found, nil
 }
 
-// noteTwins reports a group's team that has the same name as a manually created team. The provider cannot remove members from that one.
-func (p *Part) noteTwins(id directory.TeamID, row *api.ImportOutcome) bool {
-	own, _ := access.Find(p.now(), id)
-	if !own.Twin {
+// noteDuplicateName reports a group's team that has the same name as a manually created team. The provider cannot remove members from that one.
+func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bool {
+	current, _ := access.FindTeam(p.currentOrg(), id)
+	if !current.HasDuplicateName {
 		return false
 	}
-	var byHand directory.TeamID
-	byGroup := false
-	for other := range access.Teams(p.now(), own.Key) {
-		if other.Key != own.Key {
+	var manualTeam directory.TeamID
+	hasGroupTeam := false
+	for other := range access.Teams(p.currentOrg(), current.Key) {
+		if other.Key != current.Key {
 			break
 		}
-		if byGroup = byGroup || other.Group != nil; other.Group == nil {
-			byHand = other.ID
+		if hasGroupTeam = hasGroupTeam || other.Group != nil; other.Group == nil {
+			manualTeam = other.ID
 		}
 	}
-	twins := byGroup && byHand != ""
-	if twins {
-		note(row, "two teams have this name, and whom the identity provider removes from its group stays in the other one: "+
-			"run domicile team delete %s %s, then import your table and the SCIM lists in one run", p.now().Record().Slug, byHand)
+	duplicate := hasGroupTeam && manualTeam != ""
+	if duplicate {
+		addNote(row, "two teams have this name, and whom the identity provider removes from its group stays in the other one: "+
+			"run domicile team delete %s %s, then import your table and the SCIM lists in one run", p.currentOrg().Record().Slug, manualTeam)
 	}
-	return twins
+	return duplicate
 }
 
-// present returns an existing team. If it comes from a group, provisioned people join through that group: a manual assignment would
+// existingTeam returns an existing team. If it comes from a group, provisioned people join through that group: a manual assignment would
 // outlast their removal.
-func present(t access.Team) team {
+func existingTeam(t access.Team) team {
 	if t.Group != nil && t.Group.Source == directory.SourceSCIM {
 		return team{id: t.ID, group: t.Group.ID}
 	}
 	return team{id: t.ID}
 }
 
-// teamByHand finds a team by its reference id or name, or makes it.
-func (p *Part) teamByHand(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (team, error) {
-	o := p.now()
-	if id, known := o.ByReferenceID(directory.OfTeam, in.ReferenceID); known {
-		own, there := access.Find(o, directory.TeamID(id))
-		if !there {
-			return team{}, refuse("the team was deleted here")
+// findOrCreateTeam finds a team by its reference id or name, or makes it.
+func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (team, error) {
+	o := p.currentOrg()
+	if id, known := o.ByReferenceID(directory.ReferenceTeam, in.ReferenceID); known {
+		existing, ok := access.FindTeam(o, directory.TeamID(id))
+		if !ok {
+			return team{}, rejectf("the team was deleted here")
 		}
 		for other := range access.Teams(o, fields.DisplayNameKey) {
-			if other.Key == fields.DisplayNameKey && other.Key != own.Key {
-				return team{}, refuse("the id is that of team %q, and the name is another team's", own.Name)
+			if other.Key == fields.DisplayNameKey && other.Key != existing.Key {
+				return team{}, rejectf("the id is that of team %q, and the name is another team's", existing.Name)
 			}
 			break
 		}
-		return present(own), nil
+		return existingTeam(existing), nil
 	}
 	if fields.DisplayName == "" {
-		return team{}, refuse("the team has no name, and none with its id is here")
+		return team{}, rejectf("the team has no name, and none with its id is here")
 	}
 	for other := range access.Teams(o, fields.DisplayNameKey) {
 		if other.Key != fields.DisplayNameKey {
 			break
 		}
-		if other.Twin {
-			return team{}, refuse("several teams here have this name")
+		if other.HasDuplicateName {
+			return team{}, rejectf("several teams here have this name")
 		}
-		return present(other), nil
+		return existingTeam(other), nil
 	}
 	if err := directory.ValidateText("name", fields.DisplayName); err != nil {
 		return team{}, err
 	}
-	made := team{id: directory.TeamID(strings.ReplaceAll(p.NewID(), "-", ""))}
+	created := team{id: directory.TeamID(strings.ReplaceAll(p.NewID(), "-", ""))}
 	row.Outcome = api.ImportCreated
-	return made, p.must(&command.PutTeam{ID: made.id, TeamFields: directory.TeamFields{Name: fields.DisplayName}, NameKey: fields.DisplayNameKey})
+	return created, p.apply(&command.PutTeam{ID: created.id, TeamFields: directory.TeamFields{Name: fields.DisplayName}, NameKey: fields.DisplayNameKey})
 }
 
-// group finds a group of the identity provider's by its SCIM id or name, or makes it.
-func (p *Part) group(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (team, error) {
-	o := p.now()
+// findOrCreateGroup finds a group of the identity provider's by its SCIM id or name, or makes it.
+func (p *Part) findOrCreateGroup(in *api.ImportTeam, fields *command.GroupFields, row *api.ImportOutcome) (team, error) {
+	o := p.currentOrg()
 	id, known := o.BySCIMID(true, in.SCIMID)
 	for other := range o.GroupsByName(fields.DisplayNameKey) {
-		if !known && !other.ToldApart(fields.ExternalID) {
+		if !known && !other.HasDifferentExternalID(fields.ExternalID) {
 			id, known = other.ID, true
 		}
 	}
 	if !known {
 		if fields.DisplayName == "" {
-			return team{}, refuse("the group has no name, and none with its SCIM id is here")
+			return team{}, rejectf("the group has no name, and none with its SCIM id is here")
 		}
 		id, row.Outcome = directory.ResourceID(p.NewID()), api.ImportCreated
-		if err := p.must(&command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: *fields}); err != nil {
+		if err := p.apply(&command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: *fields}); err != nil {
 			return team{}, err
 		}
 	}
-	group, _ := p.now().Group(id)
-	return team{id: group.Team, group: id}, p.identify(id, in.SCIMID)
+	group, _ := p.currentOrg().Group(id)
+	return team{id: group.Team, group: id}, p.setSCIMID(id, in.SCIMID)
 }
 
-// placed finds the team of a membership.
-func (p *Part) placed(place api.ImportPlace, row *api.ImportOutcome) (team, bool) {
-	if place.Team < 0 || place.Team >= len(p.teams) || p.teams[place.Team] == (team{}) {
-		note(row, "without a membership: its team did not come")
+// resolveTeam finds the team of a membership.
+func (p *Part) resolveTeam(membership api.ImportPlace, row *api.ImportOutcome) (team, bool) {
+	if membership.Team < 0 || membership.Team >= len(p.teams) || p.teams[membership.Team] == (team{}) {
+		addNote(row, "without a membership: its team did not come")
 		return team{}, false
 	}
-	return p.teams[place.Team], true
+	return p.teams[membership.Team], true
 }
 
-// nest makes a group a member of others.
-func (p *Part) nest(member team, places []api.ImportPlace, row *api.ImportOutcome) {
-	for _, place := range places {
-		if in, ok := p.placed(place, row); ok && in.group != "" && member.group != "" {
-			p.addMember(in.group, member.group, row)
+// nestGroup makes a group a member of others.
+func (p *Part) nestGroup(member team, parents []api.ImportPlace, row *api.ImportOutcome) {
+	for _, membership := range parents {
+		if parent, ok := p.resolveTeam(membership, row); ok && parent.group != "" && member.group != "" {
+			p.addMember(parent.group, member.group, row)
 		}
 	}
 }
 
 func (p *Part) addMember(group, member directory.ResourceID, row *api.ImportOutcome) {
-	o := p.now()
-	in, _ := o.Number(group)
-	number, _ := o.Number(member)
+	o := p.currentOrg()
+	groupNumber, _ := o.Number(group)
+	memberNumber, _ := o.Number(member)
 	switch {
-	case o.IsMember(in, number):
-	case p.begun:
-		note(row, "without a membership: the identity provider calls here already, and decides who is in its groups")
+	case o.IsMember(groupNumber, memberNumber):
+	case p.provisioning:
+		addNote(row, "without a membership: the identity provider calls here already, and decides who is in its groups")
 	default:
-		p.may(&command.UpdateGroup{ID: group, Mode: command.MembersDelta, Add: []directory.ResourceID{member}}, row, "a membership")
+		p.applyOptional(&command.UpdateGroup{ID: group, Mode: command.MembersDelta, Add: []directory.ResourceID{member}}, row, "a membership")
 	}
 }

@@ -53,10 +53,10 @@ func ValidateNote(note string, required bool) error {
 }
 
 // NotInPlan is the refusal of what a plan does not include.
-func NotInPlan(field, what, plan string) error {
+func NotInPlan(field, feature, plan string) error {
 	if plan == "" {
 		return directory.Errorf(directory.KindForbidden, field,
-			"the organization has no plan, and the region's settings name no default plan: it may not use %s", what)
+			"the organization has no plan, and the region's settings name no default plan: it may not use %s", feature)
 	}
-	return directory.Errorf(directory.KindForbidden, field, "the plan %q does not include %s", plan, what)
+	return directory.Errorf(directory.KindForbidden, field, "the plan %q does not include %s", plan, feature)
 }

@@ -13,51 +13,51 @@ import (
 )
 
 // That a webhook is stopped its owner hears by mail: the organization's, or of the region's own those who look after it.
-func TestField_surroundings02_goneIsTold(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "rosa@acme.example")
+func TestEmails_reportStoppedWebhook(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "rosa@acme.example")
 	for organization, want := range map[directory.OrganizationID]struct{ to, link string }{
 		"acme": {"rosa@acme.example", "/console/acme/webhooks/hook-1"}, "": {"review@saas.example", "/region/webhooks/hook-1"},
 	} {
-		letters := w.teller("review@saas.example").letters(w.FSM.View(), &directory.Message{
+		emails := w.composer("review@saas.example").emails(w.FSM.View(), &directory.Message{
 			Seq: 7, Organization: organization, Kind: directory.MessageWebhook, Subject: "hook-1", Detail: directory.DetailGone,
 		})
-		if len(letters) != 1 || letters[0].To != want.to || !strings.HasSuffix(letters[0].Button.URL, want.link) || !strings.Contains(letters[0].String(), "410") {
-			t.Errorf("of %q: %+v", organization, letters)
+		if len(emails) != 1 || emails[0].To != want.to || !strings.HasSuffix(emails[0].Button.URL, want.link) || !strings.Contains(emails[0].String(), "410") {
+			t.Errorf("of %q: %+v", organization, emails)
 		}
 	}
 }
 
 // While the day's quota of the mail server is used up letters wait, invitations too; none is lost, and all come when there is a new one.
-func TestField_surroundings07_usedUpQuota(t *testing.T) {
-	w := newWorld(t)
+func TestOutbox_retriesUntilMailQuotaResets(t *testing.T) {
+	w := newTestEnv(t)
 	tomorrow := w.Now().Add(20 * time.Hour)
-	w.sink.Refuse = func(string) *smtp.SMTPError {
+	w.sink.Reject = func(string) *smtp.SMTPError {
 		if w.Now().Before(tomorrow) {
 			return &smtp.SMTPError{Code: 550, EnhancedCode: smtp.EnhancedCode{5, 4, 5}, Message: "Daily SMTP relay limit exceeded for customer"}
 		}
 		return nil
 	}
-	defer w.serveMail()()
-	w.organization("acme", "rosa@acme.example") // is sent a link to set up its sign-in
+	defer w.startMailServer()()
+	w.createOrganization("acme", "rosa@acme.example") // is sent a link to set up its sign-in
 	deps := w.deps()
-	o := w.outboxWith(func(d *Deps) {
+	o := w.newOutbox(func(d *Deps) {
 		d.Setup = func(ctx context.Context, _ directory.OrganizationID, address string) error {
-			return deps.Post.Send(ctx, mail.Letter{ID: "setup", To: address, Language: deps.Language, Subject: "Set up", Text: []string{"Here."}})
+			return deps.Mailer.Send(ctx, mail.Message{ID: "setup", To: address, Language: deps.Language, Subject: "Set up", Text: []string{"Here."}})
 		}
 	})
-	w.breakGlass("acme", "rosa@acme.example", "ana@acme.example")
+	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
 	for range 19 * 60 {
 		w.Advance(time.Minute)
-		w.round(o)
+		w.runOutbox(o)
 	}
-	w.mailed("while the quota is used up")
+	w.checkRecipients("while the quota is used up")
 	for range 90 {
 		w.Advance(time.Minute)
-		w.round(o)
+		w.runOutbox(o)
 	}
-	w.mailed("the next day", "ana@acme.example", "ana@acme.example", "rosa@acme.example", "rosa@acme.example")
-	if w.waiting() != 0 {
-		t.Errorf("%d messages wait", w.waiting())
+	w.checkRecipients("the next day", "ana@acme.example", "ana@acme.example", "rosa@acme.example", "rosa@acme.example")
+	if w.pendingMessages() != 0 {
+		t.Errorf("%d messages wait", w.pendingMessages())
 	}
 }

@@ -13,19 +13,19 @@ import (
 	"domicile/fsm/directory"
 )
 
-// turn is one run of the job that must go well.
-func (w *world) turn(f *failureMails) {
+// runNotifier is one run of the job that must go well.
+func (w *testEnv) runNotifier(f *failureNotifier) {
 	w.Helper()
 	if err := f.run(w.Context()); err != nil {
 		w.Errorf("the job failed: %v", err)
 	}
 }
 
-// mailed checks to whom mails went so far.
-func (w *world) mailed(when string, want ...string) {
+// checkRecipients checks to whom mails went so far.
+func (w *testEnv) checkRecipients(when string, want ...string) {
 	w.Helper()
 	var to []string
-	for _, l := range w.sink.Letters() {
+	for _, l := range w.sink.Messages() {
 		to = append(to, l.To...)
 	}
 	slices.Sort(to)
@@ -34,51 +34,51 @@ func (w *world) mailed(when string, want ...string) {
 	}
 }
 
-func TestFailureMails_gatherThenAtMostOneAnHour(t *testing.T) {
-	w := newWorld(t)
-	defer w.serveMail()()
-	w.organization("acme", "rosa@acme.example")
-	w.organization("beta", "bo@beta.example")
-	w.organization("mute", "") // has nobody to tell
-	f := &failureMails{Deps: w.deps()}
-	w.turn(f)
-	w.fail("acme", directory.SyncRow{Detail: "first"})
-	w.fail("mute", directory.SyncRow{})
-	w.turn(f)
-	w.mailed("at once")
+func TestFailureNotifier_batchesAndSendsAtMostHourly(t *testing.T) {
+	w := newTestEnv(t)
+	defer w.startMailServer()()
+	w.createOrganization("acme", "rosa@acme.example")
+	w.createOrganization("beta", "bo@beta.example")
+	w.createOrganization("mute", "") // has nobody to tell
+	f := &failureNotifier{Deps: w.deps()}
+	w.runNotifier(f)
+	w.addFailures("acme", directory.SyncRow{Detail: "first"})
+	w.addFailures("mute", directory.SyncRow{})
+	w.runNotifier(f)
+	w.checkRecipients("at once")
 	w.Advance(59 * time.Second)
-	w.fail("acme", directory.SyncRow{Detail: "second"})
-	w.turn(f)
-	w.mailed("before a minute")
+	w.addFailures("acme", directory.SyncRow{Detail: "second"})
+	w.runNotifier(f)
+	w.checkRecipients("before a minute")
 	w.Advance(time.Second)
-	w.turn(f)
-	w.mailed("after a minute", "rosa@acme.example")
-	if text := w.sink.Letters()[0].Body; !strings.Contains(text, "first") || !strings.Contains(text, "second") {
+	w.runNotifier(f)
+	w.checkRecipients("after a minute", "rosa@acme.example")
+	if text := w.sink.Messages()[0].Body; !strings.Contains(text, "first") || !strings.Contains(text, "second") {
 		t.Errorf("the mail says\n%s", text)
 	}
-	if c := w.counts("acme"); c.Notified != 2 {
+	if c := w.syncCounts("acme"); c.Notified != 2 {
 		t.Errorf("counts are %+v, want 2 notified", c)
 	}
 	w.Advance(time.Minute)
-	w.fail("acme", directory.SyncRow{Detail: "third"})
-	w.fail("beta", directory.SyncRow{})
-	w.turn(f)
+	w.addFailures("acme", directory.SyncRow{Detail: "third"})
+	w.addFailures("beta", directory.SyncRow{})
+	w.runNotifier(f)
 	w.Advance(58 * time.Minute)
-	w.turn(f)
-	w.mailed("before an hour", "bo@beta.example", "rosa@acme.example")
+	w.runNotifier(f)
+	w.checkRecipients("before an hour", "bo@beta.example", "rosa@acme.example")
 	w.Advance(time.Minute)
-	w.turn(f)
-	w.turn(f)
-	w.mailed("after an hour", "bo@beta.example", "rosa@acme.example", "rosa@acme.example")
-	if text := w.sink.Letters()[2].Body; strings.Contains(text, "second") || !strings.Contains(text, "third") {
+	w.runNotifier(f)
+	w.runNotifier(f)
+	w.checkRecipients("after an hour", "bo@beta.example", "rosa@acme.example", "rosa@acme.example")
+	if text := w.sink.Messages()[2].Body; strings.Contains(text, "second") || !strings.Contains(text, "third") {
 		t.Errorf("the second mail says\n%s", text)
 	}
-	if sent := counted(t, f.Metrics.mails.WithLabelValues(kindSyncFailures, outcomeSent)); sent != 3 {
+	if sent := counterValue(t, f.Metrics.emails.WithLabelValues(kindSyncFailures, outcomeSent)); sent != 3 {
 		t.Errorf("%v mails counted as sent, want 3", sent)
 	}
 	w.Advance(3 * time.Hour)
-	w.turn(f)
-	w.mailed("with nothing new", "bo@beta.example", "rosa@acme.example", "rosa@acme.example")
+	w.runNotifier(f)
+	w.checkRecipients("with nothing new", "bo@beta.example", "rosa@acme.example", "rosa@acme.example")
 	if len(f.pending) != 0 {
 		t.Errorf("%d organizations are remembered with nothing to tell of", len(f.pending))
 	}
@@ -86,65 +86,65 @@ func TestFailureMails_gatherThenAtMostOneAnHour(t *testing.T) {
 
 // A mail that went out but could not be marked is not sent again by this leader; the next one sends it once more, and mail
 // programs know it again.
-func TestFailureMails_leaderChange(t *testing.T) {
-	w := newWorld(t)
-	defer w.serveMail()()
-	w.organization("acme", "rosa@acme.example")
-	old, next := &failureMails{Deps: w.deps()}, &failureMails{Deps: w.deps()}
-	w.fail("acme", directory.SyncRow{})
-	w.turn(old)
+func TestFailureNotifier_newLeaderResendsWithSameMessageID(t *testing.T) {
+	w := newTestEnv(t)
+	defer w.startMailServer()()
+	w.createOrganization("acme", "rosa@acme.example")
+	old, next := &failureNotifier{Deps: w.deps()}, &failureNotifier{Deps: w.deps()}
+	w.addFailures("acme", directory.SyncRow{})
+	w.runNotifier(old)
 	w.Advance(time.Minute)
-	w.Before(deaf)
+	w.BeforeApply(failUnavailable)
 	for range 3 {
 		if err := old.run(t.Context()); directory.KindOf(err) != directory.KindUnavailable {
 			t.Errorf("without a ledger the job says %v", err)
 		}
 	}
-	w.mailed("without a ledger", "rosa@acme.example")
-	w.Before(nil)
-	w.turn(next)
+	w.checkRecipients("without a ledger", "rosa@acme.example")
+	w.BeforeApply(nil)
+	w.runNotifier(next)
 	w.Advance(time.Minute)
-	w.turn(next)
-	w.mailed("by the next leader", "rosa@acme.example", "rosa@acme.example")
-	letters := w.sink.Letters()
-	if a, b := letters[0].Header.Get("Message-Id"), letters[1].Header.Get("Message-Id"); a == "" || a != b {
+	w.runNotifier(next)
+	w.checkRecipients("by the next leader", "rosa@acme.example", "rosa@acme.example")
+	emails := w.sink.Messages()
+	if a, b := emails[0].Header.Get("Message-Id"), emails[1].Header.Get("Message-Id"); a == "" || a != b {
 		t.Errorf("Message-IDs are %q and %q, want one", a, b)
 	}
-	w.turn(old)
+	w.runNotifier(old)
 	w.Advance(2 * time.Hour)
-	w.turn(old)
-	w.turn(next)
-	w.mailed("later", "rosa@acme.example", "rosa@acme.example")
+	w.runNotifier(old)
+	w.runNotifier(next)
+	w.checkRecipients("later", "rosa@acme.example", "rosa@acme.example")
 }
 
-func TestFailureMails_markedLateWithoutAnotherMail(t *testing.T) {
-	w := newWorld(t)
-	defer w.serveMail()()
-	w.organization("acme", "rosa@acme.example")
-	f := &failureMails{Deps: w.deps()}
-	w.fail("acme", directory.SyncRow{})
-	w.turn(f)
+func TestFailureNotifier_recordsLateWithoutResending(t *testing.T) {
+	w := newTestEnv(t)
+	defer w.startMailServer()()
+	w.createOrganization("acme", "rosa@acme.example")
+	f := &failureNotifier{Deps: w.deps()}
+	w.addFailures("acme", directory.SyncRow{})
+	w.runNotifier(f)
 	w.Advance(time.Minute)
-	w.Before(deaf)
+	w.BeforeApply(failUnavailable)
 	_ = f.run(t.Context())
-	w.Before(nil)
-	w.fail("acme", directory.SyncRow{})
-	w.turn(f)
-	w.mailed("after the mark", "rosa@acme.example")
-	if c := w.counts("acme"); c.Failures != 2 || c.Notified != 1 {
+	w.BeforeApply(nil)
+	w.addFailures("acme", directory.SyncRow{})
+	w.runNotifier(f)
+	w.checkRecipients("after the mark", "rosa@acme.example")
+	if c := w.syncCounts("acme"); c.Failures != 2 || c.Notified != 1 {
 		t.Errorf("counts are %+v, want 1 of 2 notified", c)
 	}
 }
 
-func TestFailureMails_mailServerDownBacksOff(t *testing.T) {
-	w := newWorld(t)
-	stop := w.serveMail()
-	w.organization("acme", "rosa@acme.example")
-	w.organization("beta", "bo@beta.example")
-	f := &failureMails{Deps: w.deps()}
-	w.fail("acme", directory.SyncRow{})
-	w.fail("beta", directory.SyncRow{})
-	w.turn(f)
+func TestFailureNotifier_backsOffWhileMailServerIsDown(t *testing.T) {
+	w := newTestEnv(t)
+	stop := w.startMailServer()
+	w.createOrganization("acme", "rosa@acme.example")
+	w.createOrganization("beta", "bo@beta.example")
+	f := &failureNotifier{Deps: w.deps()}
+	w.addFailures("acme", directory.SyncRow{})
+	w.addFailures("beta", directory.SyncRow{})
+	w.runNotifier(f)
 	w.Advance(time.Minute)
 	stop()
 	tries := 0
@@ -152,75 +152,75 @@ func TestFailureMails_mailServerDownBacksOff(t *testing.T) {
 		if f.run(t.Context()) != nil {
 			tries++
 		}
-		w.Advance(tick)
+		w.Advance(jobPollInterval)
 	}
 	// After 20, 40, 80, 160, 320 s and then every ten minutes, one organization each time.
 	if tries < 8 || tries > 12 {
 		t.Errorf("%d tries in an hour, want about 10", tries)
 	}
-	defer w.serveMail()()
-	w.Advance(troubleMax)
-	w.turn(f)
-	w.mailed("when the server is back", "bo@beta.example", "rosa@acme.example")
+	defer w.startMailServer()()
+	w.Advance(maxServerBackoff)
+	w.runNotifier(f)
+	w.checkRecipients("when the server is back", "bo@beta.example", "rosa@acme.example")
 	if f.wait != 0 {
 		t.Errorf("the pause is %v after a success", f.wait)
 	}
 }
 
 // An address that is refused keeps nobody else waiting, and is tried again later and later.
-func TestFailureMails_refusedAddress(t *testing.T) {
-	w := newWorld(t)
+func TestFailureNotifier_retriesRejectedAddressWithBackoff(t *testing.T) {
+	w := newTestEnv(t)
 	refused := 0
-	w.sink.Refuse = func(to string) *smtp.SMTPError {
+	w.sink.Reject = func(to string) *smtp.SMTPError {
 		if to != "gone@acme.example" {
 			return nil
 		}
 		refused++
 		return &smtp.SMTPError{Code: 550, Message: "no such person"}
 	}
-	defer w.serveMail()()
-	w.organization("acme", "gone@acme.example")
-	w.organization("beta", "bo@beta.example")
-	f := &failureMails{Deps: w.deps()}
-	w.fail("acme", directory.SyncRow{})
-	w.fail("beta", directory.SyncRow{})
-	w.turn(f)
+	defer w.startMailServer()()
+	w.createOrganization("acme", "gone@acme.example")
+	w.createOrganization("beta", "bo@beta.example")
+	f := &failureNotifier{Deps: w.deps()}
+	w.addFailures("acme", directory.SyncRow{})
+	w.addFailures("beta", directory.SyncRow{})
+	w.runNotifier(f)
 	w.Advance(time.Minute)
-	w.turn(f)
-	w.mailed("beside a refused address", "bo@beta.example")
+	w.runNotifier(f)
+	w.checkRecipients("beside a refused address", "bo@beta.example")
 	for range 72 * 6 { // three days in ten minutes
 		w.Advance(10 * time.Minute)
-		w.turn(f)
+		w.runNotifier(f)
 	}
 	if refused < 6 || refused > 8 { // at once, after 1, 2, 4, 8, 16 h, and then daily
 		t.Errorf("%d tries in three days, want about 7", refused)
 	}
-	if c := w.counts("acme"); c.Notified != 0 {
+	if c := w.syncCounts("acme"); c.Notified != 0 {
 		t.Errorf("counts are %+v, want none notified", c)
 	}
-	w.Must("acme", &command.DeleteOrganization{})
-	w.turn(f)
+	w.MustApply("acme", &command.DeleteOrganization{})
+	w.runNotifier(f)
 	if len(f.pending) != 0 {
 		t.Error("an organization that is gone is remembered")
 	}
 }
 
-func TestFailureMails_stopWithTheLead(t *testing.T) {
-	w := newWorld(t)
-	defer w.serveMail()()
-	w.organization("acme", "rosa@acme.example")
-	f := &failureMails{Deps: w.deps()}
-	w.fail("acme", directory.SyncRow{})
-	w.turn(f)
+func TestFailureNotifier_stopsAfterLosingLeadership(t *testing.T) {
+	w := newTestEnv(t)
+	defer w.startMailServer()()
+	w.createOrganization("acme", "rosa@acme.example")
+	f := &failureNotifier{Deps: w.deps()}
+	w.addFailures("acme", directory.SyncRow{})
+	w.runNotifier(f)
 	w.Advance(time.Minute)
-	w.leads.Store(false)
-	w.turn(f)
-	w.mailed("without the lead")
+	w.isLeader.Store(false)
+	w.runNotifier(f)
+	w.checkRecipients("without the lead")
 }
 
-func TestFailureLetter_says(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "rosa@acme.example")
+func TestFailureEmail_listsNewestFailures(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "rosa@acme.example")
 	rows := []directory.SyncRow{{Status: 409, ScimType: "uniqueness", Resource: "User", Name: "ana@acme.example",
 		Detail: "userName \"ana@acme.example\" is taken", SyncNote: directory.SyncNote{Method: directory.SyncPost, Request: "r-1"}}}
 	for i := range 12 {
@@ -228,9 +228,9 @@ func TestFailureLetter_says(t *testing.T) {
 			Detail: fmt.Sprintf("value %d", i), SyncNote: directory.SyncNote{Method: directory.SyncPatch}})
 	}
 	rows = append(rows, directory.SyncRow{Status: 500})
-	w.fail("acme", rows...)
+	w.addFailures("acme", rows...)
 	o, _ := w.FSM.View().Organization("acme")
-	l := w.teller().failureLetter(o)
+	l := w.composer().failureEmail(o)
 	if l.To != "rosa@acme.example" || l.Subject != "Directory sync of The acme: 14 requests failed" || l.ID != "sync-failures.acme.14" {
 		t.Errorf("the letter is %+v", l)
 	}
@@ -247,10 +247,10 @@ func TestFailureLetter_says(t *testing.T) {
 	if strings.Contains(l.String(), "ana@acme") || strings.Contains(l.String(), "value 2.") {
 		t.Errorf("the text has more than the newest ten:\n%s", l.String())
 	}
-	w.Must("acme", &command.MarkNotified{Failures: 14})
-	w.fail("acme", rows[0])
+	w.MustApply("acme", &command.MarkNotified{Failures: 14})
+	w.addFailures("acme", rows[0])
 	o, _ = w.FSM.View().Organization("acme")
-	l = w.teller().failureLetter(o)
+	l = w.composer().failureEmail(o)
 	if text := l.String(); !strings.Contains(text, "Add ana@acme.example: userName") || !strings.Contains(text, "1 change by your identity provider was refused") ||
 		strings.Contains(text, "latest") {
 		t.Errorf("the text is\n%s", text)
@@ -258,19 +258,19 @@ func TestFailureLetter_says(t *testing.T) {
 }
 
 // The failures may have left the bounded log before the mail goes.
-func TestFailureLetter_withoutRows(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "rosa@acme.example")
-	w.fail("acme", directory.SyncRow{Detail: "gone"})
+func TestFailureEmail_countsExpiredFailures(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "rosa@acme.example")
+	w.addFailures("acme", directory.SyncRow{Detail: "gone"})
 	w.Advance(31 * 24 * time.Hour)
-	w.Must("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, 1)})
+	w.MustApply("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, 1)})
 	o, _ := w.FSM.View().Organization("acme")
-	if l := w.teller().failureLetter(o); !strings.Contains(l.String(), "1 change by your identity provider was refused") || len(l.Text) != 1 {
+	if l := w.composer().failureEmail(o); !strings.Contains(l.String(), "1 change by your identity provider was refused") || len(l.Text) != 1 {
 		t.Errorf("the text is\n%s", l.String())
 	}
 }
 
-func TestAdvice_fits(t *testing.T) {
+func TestAdviceFor_matchesStatusAndType(t *testing.T) {
 	for _, tc := range []struct {
 		status   int
 		scimType string
@@ -293,36 +293,36 @@ func TestAdvice_fits(t *testing.T) {
 }
 
 // A failed deactivation leads the email, once for each person, however often the identity provider retries and whatever else fails.
-func TestFailureMails_nameWhoIsStillActive(t *testing.T) {
-	w := newWorld(t)
-	defer w.serveMail()()
-	w.organization("acme", "rosa@acme.example")
+func TestFailureNotifier_listsUsersWhoAreStillActive(t *testing.T) {
+	w := newTestEnv(t)
+	defer w.startMailServer()()
+	w.createOrganization("acme", "rosa@acme.example")
 	for name, active := range map[string]bool{"leaver": true, "fixed": false} {
-		w.Must("acme", &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
+		w.MustApply("acme", &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
 			Active: active, UserName: name, UserNameKey: name, Attributes: "{}",
 		}})
 	}
 	retry := func(name string) {
-		w.fail("acme", directory.SyncRow{ID: directory.ResourceID(name), Name: name, Detail: directory.NotDeactivated + "unknown path"})
+		w.addFailures("acme", directory.SyncRow{ID: directory.ResourceID(name), Name: name, Detail: directory.NotDeactivated + "unknown path"})
 	}
-	f := &failureMails{Deps: w.deps()}
+	f := &failureNotifier{Deps: w.deps()}
 	retry("leaver")
 	retry("leaver")
 	retry("fixed")
-	w.fail("acme", make([]directory.SyncRow, 3*maxToldRows)...)
-	w.turn(f)
-	w.Advance(gathering)
-	w.turn(f)
+	w.addFailures("acme", make([]directory.SyncRow, 3*maxListedFailures)...)
+	w.runNotifier(f)
+	w.Advance(batchWindow)
+	w.runNotifier(f)
 	for range 50 {
 		retry("leaver")
 		w.Advance(time.Minute)
-		w.turn(f)
+		w.runNotifier(f)
 	}
-	letters := w.sink.Letters()
-	if len(letters) != 1 {
-		t.Fatalf("%d emails within an hour", len(letters))
+	emails := w.sink.Messages()
+	if len(emails) != 1 {
+		t.Fatalf("%d emails within an hour", len(emails))
 	}
-	if l := letters[0]; !strings.Contains(l.Subject, "deactivation failed") || strings.Count(l.Body, "leaver") != 1 || strings.Contains(l.Body, "fixed") {
+	if l := emails[0]; !strings.Contains(l.Subject, "deactivation failed") || strings.Count(l.Body, "leaver") != 1 || strings.Contains(l.Body, "fixed") {
 		t.Errorf("%s\n%s", l.Subject, l.Body)
 	}
 }

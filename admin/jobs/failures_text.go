@@ -12,66 +12,66 @@ import (
 	"domicile/mail"
 )
 
-// maxToldRows bounds the failures that a mail shows; it counts them all.
-const maxToldRows = 10
+// maxListedFailures bounds the failures that a mail shows; it counts them all.
+const maxListedFailures = 10
 
-// failureLetter is the mail about the failures that an organization's owners do not know of.
-func (t teller) failureLetter(o *state.Organization) mail.Letter {
+// failureEmail is the mail about the failures that an organization's owners do not know of.
+func (t composer) failureEmail(o *state.Organization) mail.Message {
 	org, counts := o.Record(), o.SyncCounts()
-	untold := counts.Failures - counts.Notified
-	rows, active := newestFailures(o, untold)
-	letter := mail.Letter{
-		ID: fmt.Sprintf("sync-failures.%s.%d", org.ID, counts.Failures), To: org.RootEmail, Language: t.Language, Name: o.NameAt(org.RootEmail),
-		Organization: org.ID, Subject: t.Text("Directory sync of %s: %d requests failed", org.Name, int(untold)),
+	unreported := counts.Failures - counts.Notified
+	rows, active := newestFailures(o, unreported)
+	email := mail.Message{
+		ID: fmt.Sprintf("sync-failures.%s.%d", org.ID, counts.Failures), To: org.RootEmail, Language: t.Language, Name: o.NameByEmail(org.RootEmail),
+		Organization: org.ID, Subject: t.Text("Directory sync of %s: %d requests failed", org.Name, int(unreported)),
 		Text: []string{
-			t.Text("%d changes by your identity provider were refused. People and groups here may be out of date.", int(untold)),
+			t.Text("%d changes by your identity provider were refused. People and groups here may be out of date.", int(unreported)),
 		},
-		Button: mail.Button{Title: t.Text(directorySync.title), URL: addressOf(t.region) + strings.Replace(directorySync.path, "{slug}", org.Slug, 1)},
+		Button: mail.Button{Title: t.Text(directorySyncPage.title), URL: pageOrigin(t.region) + strings.Replace(directorySyncPage.path, "{slug}", org.Slug, 1)},
 		After:  []string{t.Text("We send at most one mail per hour about this.")},
-		Why:    strings.Replace(t.Text(whyOwner), "{organization}", org.Name, 1),
+		Why:    strings.Replace(t.Text(reasonOwner), "{organization}", org.Name, 1),
 	}
 	if len(active) > 0 {
-		letter.Subject = t.Text("Directory sync of %s: a deactivation failed", org.Name)
-		letter.Text = slices.Insert(letter.Text, 0, t.stillActive(active)...)
+		email.Subject = t.Text("Directory sync of %s: a deactivation failed", org.Name)
+		email.Text = slices.Insert(email.Text, 0, t.failedDeactivationText(active)...)
 	}
-	if len(rows) > 0 && uint64(len(rows)) < untold {
-		letter.Text = append(letter.Text, t.Text("The latest %d:", len(rows)))
+	if len(rows) > 0 && uint64(len(rows)) < unreported {
+		email.Text = append(email.Text, t.Text("The latest %d:", len(rows)))
 	}
 	for _, row := range rows {
-		letter.Text = append(letter.Text, t.failureLine(row))
+		email.Text = append(email.Text, t.failureLine(row))
 	}
-	return letter
+	return email
 }
 
-func (t teller) failureLine(row *directory.SyncRow) string {
-	said := cmp.Or(row.Detail, t.Text("The request was refused"))
-	return t.Minute(instant(row.At)) + " · " + t.asked(row) + ": " + strings.TrimSuffix(said, ".") + ". " + t.Text(adviceFor(row))
+func (t composer) failureLine(row *directory.SyncRow) string {
+	detail := cmp.Or(row.Detail, t.Text("The request was refused"))
+	return t.FormatTime(fromLedgerTime(row.At)) + " · " + t.describeRequest(row) + ": " + strings.TrimSuffix(detail, ".") + ". " + t.Text(adviceFor(row))
 }
 
-// stillActive returns the paragraphs about failed deactivations.
-func (t teller) stillActive(rows []*directory.SyncRow) []string {
+// failedDeactivationText returns the paragraphs about failed deactivations.
+func (t composer) failedDeactivationText(rows []*directory.SyncRow) []string {
 	text := []string{t.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, and send the change again:")}
-	for _, row := range rows[:min(len(rows), maxToldRows)] {
+	for _, row := range rows[:min(len(rows), maxListedFailures)] {
 		text = append(text, t.failureLine(row))
 	}
-	if len(rows) > maxToldRows {
+	if len(rows) > maxListedFailures {
 		text = append(text, t.Text("The sync log lists more people who were not deactivated."))
 	}
 	return text
 }
 
 // newestFailures returns the newest unreported failures, newest first. active has one failed deactivation for each user who is still
-// active, however many other failures came after it; it is cut off above maxToldRows.
-func newestFailures(o *state.Organization, untold uint64) (rows, active []*directory.SyncRow) {
+// active, however many other failures came after it; it is cut off above maxListedFailures.
+func newestFailures(o *state.Organization, unreported uint64) (rows, active []*directory.SyncRow) {
 	for row := range o.SyncLog() {
-		if untold == 0 || len(active) > maxToldRows {
+		if unreported == 0 || len(active) > maxListedFailures {
 			break
 		}
 		if !row.Failed() {
 			continue
 		}
-		untold--
-		if len(rows) < maxToldRows {
+		unreported--
+		if len(rows) < maxListedFailures {
 			rows = append(rows, row)
 		}
 		listed := slices.ContainsFunc(active, func(other *directory.SyncRow) bool { return other.ID == row.ID })
@@ -82,21 +82,21 @@ func newestFailures(o *state.Organization, untold uint64) (rows, active []*direc
 	return rows, active
 }
 
-// asked describes a request.
-func (t teller) asked(row *directory.SyncRow) string {
-	about := cmp.Or(row.Name, string(row.ID), row.Resource)
-	if about == "" {
+// describeRequest describes a request.
+func (t composer) describeRequest(row *directory.SyncRow) string {
+	target := cmp.Or(row.Name, string(row.ID), row.Resource)
+	if target == "" {
 		return t.Text("Request")
 	}
 	switch row.Method.String() {
 	case http.MethodPost:
-		return t.Text("Add %s", about)
+		return t.Text("Add %s", target)
 	case http.MethodPut, http.MethodPatch:
-		return t.Text("Change %s", about)
+		return t.Text("Change %s", target)
 	case http.MethodDelete:
-		return t.Text("Remove %s", about)
+		return t.Text("Remove %s", target)
 	}
-	return t.Text("Search for %s", about)
+	return t.Text("Search for %s", target)
 }
 
 // advice says what an owner can do about a kind of failure. Empty or zero columns fit all.
@@ -106,8 +106,8 @@ type advice struct {
 	text     string
 }
 
-// advices are checked in order; the first match is used.
-var advices = [...]advice{
+// adviceTable are checked in order; the first match is used.
+var adviceTable = [...]advice{
 	{409, "", "Somebody else in this organization has the same name. Check for duplicates in the identity provider. If the person was invited here, hand them over to the identity provider."},
 	{400, "uniqueness", "Another resource has the same value. Check for duplicates in the identity provider."},
 	{400, "invalidValue", "Correct the value of the person or group in the identity provider, or the attribute mapping."},
@@ -124,20 +124,20 @@ var advices = [...]advice{
 	{400, "", "The identity provider sent an invalid request. See the sync log, and contact its vendor or the operator of the service."},
 }
 
-// ourFault is the advice for an error on our side.
-const ourFault = "This is an error on our side. Identity providers retry automatically. If it persists, contact the operator of the service."
+// serverErrorAdvice is the advice for an error on our side.
+const serverErrorAdvice = "This is an error on our side. Identity providers retry automatically. If it persists, contact the operator of the service."
 
 func adviceFor(row *directory.SyncRow) string {
-	if row.RefusedRootAddress() {
+	if row.IsRootAddressConflict() {
 		return "Give the root account a shared address, then send the person again."
 	}
-	for _, a := range advices {
+	for _, a := range adviceTable {
 		if a.status == row.Status && (a.scimType == "" || a.scimType == row.ScimType) {
 			return a.text
 		}
 	}
 	if row.Status >= 500 {
-		return ourFault
+		return serverErrorAdvice
 	}
 	return "See the sync log for details."
 }

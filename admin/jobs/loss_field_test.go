@@ -10,33 +10,33 @@ import (
 )
 
 // A renamed group that costs many people their team is mailed with its cause, as what an identity provider removes is.
-func TestField_typed04_mail(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "rosa@acme.example")
+func TestEmails_lossNamesRenamedGroupAsCause(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "rosa@acme.example")
 	group := &command.CreateGroup{ID: "site", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "site-a", DisplayNameKey: "site-a"}}
 	for i := range 12 {
 		id := directory.ResourceID(fmt.Sprint("person-", i))
-		w.Must("acme", &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: command.UserFields{
+		w.MustApply("acme", &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: command.UserFields{
 			Active: true, UserName: string(id), UserNameKey: string(id), Attributes: "{}",
 		}})
 		group.Members = append(group.Members, id)
 	}
-	w.Must("acme", group)
-	w.Must("acme", &command.PutAccess{Settings: directory.AccessSettings{Auto: directory.AccessRules{Filter: []string{"site-*"}}}})
-	w.Must("acme", &command.UpdateGroup{ID: "site", Fields: &command.GroupFields{DisplayName: "Standort A", DisplayNameKey: "standort a"}})
-	mails := 0
+	w.MustApply("acme", group)
+	w.MustApply("acme", &command.PutAccess{Settings: directory.AccessSettings{Auto: directory.AccessRules{Filter: []string{"site-*"}}}})
+	w.MustApply("acme", &command.UpdateGroup{ID: "site", Fields: &command.GroupFields{DisplayName: "Standort A", DisplayNameKey: "standort a"}})
+	count := 0
 	for message := range w.FSM.View().Messages() {
 		if message.Kind != directory.MessageLoss {
 			continue
 		}
-		mails++
-		to, _, text := w.sent(message)
+		count++
+		to, _, text := w.render(message)
 		if len(to) != 3 || !strings.Contains(text, "Cause: the group site-a was renamed to Standort A, which the filter site-* excludes") ||
 			!strings.Contains(text, "12 of 12 people of The acme have lost") {
 			t.Errorf("to %v:\n%s", to, text)
 		}
 	}
-	if mails != 1 {
-		t.Errorf("%d mails about one loss", mails)
+	if count != 1 {
+		t.Errorf("%d mails about one loss", count)
 	}
 }

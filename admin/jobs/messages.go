@@ -27,11 +27,11 @@ var kindNames = [...]string{
 	directory.MessageCredentials:       "credentials",
 	directory.MessageSetup:             "setup",
 	directory.MessageConnection:        "connection",
-	directory.MessageRootMoved:         "root_moved",
-	directory.MessageRootTakenBack:     "root_taken_back",
+	directory.MessageRootEmailChanged:  "root_moved",
+	directory.MessageRootEmailReverted: "root_taken_back",
 	directory.MessageDirectorySync:     "directory_sync",
 	directory.MessageLoss:              "loss",
-	directory.MessageUserMoved:         "user_moved",
+	directory.MessageUserEmailChanged:  "user_moved",
 	directory.MessageWebhook:           "webhook",
 	directory.MessageSuspended:         "suspended",
 	directory.MessageMove:              "move",
@@ -40,8 +40,8 @@ var kindNames = [...]string{
 // kindDomainLost is the kind of domain message that alerts match.
 const kindDomainLost = "domain_lost"
 
-// kindOf names the kind of a message, with a word of messageKinds.
-func kindOf(m *directory.Message) string {
+// kindName names the kind of a message, with a word of messageKinds.
+func kindName(m *directory.Message) string {
 	switch {
 	case m.Kind == directory.MessageDomain && m.Detail == directory.DomainLost.String():
 		return kindDomainLost
@@ -53,25 +53,25 @@ func kindOf(m *directory.Message) string {
 
 func messageKinds() []string { return append(kindNames[1:], kindDomainLost) }
 
-// teller writes the mails about messages.
-type teller struct {
+// composer writes the mails about messages.
+type composer struct {
 	region    directory.Region
 	operators []string
 	*ui.Language
 }
 
-// addressOf is where a region's pages are: the origin of the sign-in page, to which session cookies belong.
-func addressOf(region directory.Region) string {
+// pageOrigin is where a region's pages are: the origin of the sign-in page, to which session cookies belong.
+func pageOrigin(region directory.Region) string {
 	if page, err := url.Parse(region.LoginURL); err == nil && page.Host != "" {
 		return page.Scheme + "://" + page.Host
 	}
 	return region.URL
 }
 
-// letters returns the mails for a message, one for each recipient.
-func (t teller) letters(view *state.View, m *directory.Message) []mail.Letter {
+// emails returns the mails for a message, one for each recipient.
+func (t composer) emails(view *state.View, m *directory.Message) []mail.Message {
 	if m.Organization == "" {
-		return t.ofRegion(m)
+		return t.regionEmails(m)
 	}
 	o, known := view.Organization(m.Organization)
 	i := slices.IndexFunc(notices[:], func(n notice) bool {
@@ -81,71 +81,71 @@ func (t teller) letters(view *state.View, m *directory.Message) []mail.Letter {
 		return nil
 	}
 	n, org := &notices[i], o.Record()
-	fill := strings.NewReplacer("{organization}", org.Name, "{subject}", m.Subject, "{detail}", t.readable(m), "{issuer}", t.issuerOf(o, m)).Replace
-	say := func(text string) string { return fill(t.Text(text)) }
-	var letters []mail.Letter
-	owners, to := ownersOf(o, m.At), slices.Clone(n.to(t, org, m))
+	fill := strings.NewReplacer("{organization}", org.Name, "{subject}", m.Subject, "{detail}", t.formatDetail(m), "{issuer}", t.issuerOf(o, m)).Replace
+	render := func(text string) string { return fill(t.Text(text)) }
+	var emails []mail.Message
+	owners, to := ownerAddresses(o, m.At), slices.Clone(n.to(t, org, m))
 	if slices.Contains(to, "") { // the owner, of an organization without a root user
 		to = append(to, owners...)
 	}
 	to = slices.DeleteFunc(to, func(address string) bool { return address == "" })
 	slices.Sort(to)
 	for _, address := range slices.Compact(to) {
-		letter := mail.Letter{
-			ID: fmt.Sprintf("errand.%s.%d.%d", org.ID, m.Seq, m.Ordinal), To: address, Language: t.Language, Name: o.NameAt(address),
-			Subject: say(n.subject), Text: []string{say(n.happened), say(n.advice)}, Facts: t.facts(o, m, n), Why: say(t.why(org, owners, address)),
+		email := mail.Message{
+			ID: fmt.Sprintf("errand.%s.%d.%d", org.ID, m.Seq, m.Ordinal), To: address, Language: t.Language, Name: o.NameByEmail(address),
+			Subject: render(n.subject), Text: []string{render(n.summary), render(n.advice)}, Facts: t.facts(o, m, n), Why: render(t.recipientReason(org, owners, address)),
 		}
 		if !slices.Contains(t.operators, address) {
-			letter.Organization = org.ID
+			email.Organization = org.ID
 		}
-		lead := n.page
-		switch own := did(o, m, address); {
-		case own && n.own == "":
+		link := n.page
+		switch isActor := isCausedBy(o, m, address); {
+		case isActor && n.actorText == "":
 			continue // they know
-		case own:
-			letter.Text = []string{say(n.own)}
+		case isActor:
+			email.Text = []string{render(n.actorText)}
 		case !slices.Contains(owners, address) && !slices.Contains(t.operators, address):
-			letter.Text[1] = say(tellOwner)
+			email.Text[1] = render(contactOwnerAdvice)
 		}
-		if !slices.Contains(owners, address) && lead != reviews {
-			lead = place{}
+		if !slices.Contains(owners, address) && link != reviewsPage {
+			link = pageLink{}
 			if org.AccountKind(address) == directory.AccountBreakGlass {
-				lead = emergency
+				link = emergencyPage
 			}
 		}
-		if lead.path != "" {
-			letter.Button = mail.Button{Title: t.Text(lead.title), URL: addressOf(t.region) + strings.NewReplacer("{slug}", org.Slug, "{subject}", url.PathEscape(m.Subject)).Replace(lead.path)}
+		if link.path != "" {
+			email.Button = mail.Button{Title: t.Text(link.title), URL: pageOrigin(t.region) + strings.NewReplacer("{slug}", org.Slug, "{subject}", url.PathEscape(m.Subject)).Replace(link.path)}
 		}
-		letters = append(letters, letter)
+		emails = append(emails, email)
 	}
-	return letters
+	return emails
 }
 
-// ofRegion returns the mails about the region itself, one for each operator: that one of its webhooks was stopped. A webhook that only fails is
+// regionEmails returns the mails about the region itself, one for each operator: that one of its webhooks was stopped. A webhook that only fails is
 // reported by an alert.
-func (t teller) ofRegion(m *directory.Message) (letters []mail.Letter) {
+func (t composer) regionEmails(m *directory.Message) (emails []mail.Message) {
 	if m.Kind != directory.MessageWebhook || m.Detail != directory.DetailGone {
 		return nil
 	}
 	for _, operator := range t.operators {
-		letters = append(letters, mail.Letter{
+		emails = append(emails, mail.Message{
 			ID: fmt.Sprintf("errand.region.%d.%d", m.Seq, m.Ordinal), To: operator, Language: t.Language, Subject: t.Text("A webhook of the region was stopped"),
 			Text: []string{
 				t.Text("The application responded with 410 Gone, so we no longer send it events."),
 				t.Text("If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. It continues where it stopped."),
 			},
-			Facts:  []mail.Fact{{Title: t.Text("When"), Text: t.Minute(instant(m.At))}},
-			Button: mail.Button{Title: t.Text(webhooks.title), URL: addressOf(t.region) + "/region/webhooks/" + url.PathEscape(m.Subject)}, Why: t.Text(whyOperator),
+			Facts:  []mail.Fact{{Title: t.Text("When"), Text: t.FormatTime(fromLedgerTime(m.At))}},
+			Button: mail.Button{Title: t.Text(webhookPage.title), URL: pageOrigin(t.region) + "/region/webhooks/" + url.PathEscape(m.Subject)}, Why: t.Text(reasonOperator),
 		})
 	}
-	return letters
+	return emails
 }
 
 // maxOwners limits how many owners get a mail.
 const maxOwners = 10
 
-// ownersOf returns the owners' addresses: the root user's or, without one, those of the people with the role.
-func ownersOf(o *state.Organization, now directory.Time) (addresses []string) {
+// ownerAddresses returns the owners' addresses: the root user's or, without one, those of the people with the role.
+func ownerAddresses(o *state.Organization, now directory.Time) (addresses []string) {
 	if root := o.Record().RootEmail; root != "" {
 		return []string{root}
 	}
@@ -154,15 +154,15 @@ func ownersOf(o *state.Organization, now directory.Time) (addresses []string) {
 		if len(addresses) == maxOwners {
 			break
 		}
-		if user.Email() != "" && owners.Passes(o, user, now) {
+		if user.Email() != "" && owners.Matches(o, user, now) {
 			addresses = append(addresses, user.Email())
 		}
 	}
 	return addresses
 }
 
-// did reports whether the person at an address caused a message.
-func did(o *state.Organization, m *directory.Message, address string) bool {
+// isCausedBy reports whether the person at an address caused a message.
+func isCausedBy(o *state.Organization, m *directory.Message, address string) bool {
 	switch {
 	case m.Kind == directory.MessageBreakGlass:
 		return address == m.Subject
@@ -173,73 +173,73 @@ func did(o *state.Organization, m *directory.Message, address string) bool {
 		if row.Seq > m.Seq {
 			continue
 		}
-		by, known := o.Acted(row.Actor)
-		return row.Seq == m.Seq && (known && slices.Contains(by.Emails, address) || row.Actor == directory.ActorSetupLink && address == m.Subject)
+		actor, known := o.UserByActor(row.Actor)
+		return row.Seq == m.Seq && (known && slices.Contains(actor.Emails, address) || row.Actor == directory.ActorSetupLink && address == m.Subject)
 	}
 	return false
 }
 
-// why says why an address gets mails about an organization.
-func (t teller) why(org *directory.Organization, owners []string, address string) string {
+// recipientReason says why an address gets mails about an organization.
+func (t composer) recipientReason(org *directory.Organization, owners []string, address string) string {
 	switch {
 	case slices.Contains(owners, address):
-		return whyOwner
+		return reasonOwner
 	case slices.Contains(t.operators, address):
-		return whyOperator
+		return reasonOperator
 	case org.AccountKind(address) == directory.AccountBreakGlass:
-		return whyEmergency
+		return reasonBreakGlass
 	}
-	return whyOther
+	return reasonOther
 }
 
 // facts are the time of a message, what changed, and what the reviewer said.
-func (t teller) facts(o *state.Organization, m *directory.Message, n *notice) []mail.Fact {
-	facts := []mail.Fact{{Title: t.Text("When"), Text: t.Minute(instant(m.At))}}
-	if n.changed {
-		facts = append(facts, mail.Fact{Title: t.Text("Changed"), Text: t.readable(m)})
+func (t composer) facts(o *state.Organization, m *directory.Message, n *notice) []mail.Fact {
+	facts := []mail.Fact{{Title: t.Text("When"), Text: t.FormatTime(fromLedgerTime(m.At))}}
+	if n.listsChanges {
+		facts = append(facts, mail.Fact{Title: t.Text("Changed"), Text: t.formatDetail(m)})
 	}
-	if text, values := causeOf(o, m); text != "" {
+	if text, values := lossCause(o, m); text != "" {
 		facts = append(facts, mail.Fact{Title: t.Text("Cause"), Text: t.Text(text, values...)})
 	}
-	if note := noteOf(o, m); note != "" {
+	if note := reviewerNote(o, m); note != "" {
 		facts = append(facts, mail.Fact{Title: t.Text("Note from the reviewer"), Text: note})
 	}
 	return facts
 }
 
-// causeOf names the main cause of a loss.
-func causeOf(o *state.Organization, m *directory.Message) (text string, values []any) {
+// lossCause names the main cause of a loss.
+func lossCause(o *state.Organization, m *directory.Message) (text string, values []any) {
 	seq, err := strconv.ParseUint(m.Subject, 10, 64)
 	loss, ok := o.Loss(seq)
 	if m.Kind != directory.MessageLoss || err != nil || !ok {
 		return "", nil
 	}
-	if most := access.MostlyBy(o, loss); most != nil {
-		return most.Why()
+	if cause := access.LargestLossStep(o, loss); cause != nil {
+		return cause.Describe()
 	}
 	return "", nil
 }
 
-// readable writes the detail of a message for people: a time, how many people of how many, or a list of what changed.
-func (t teller) readable(m *directory.Message) string {
+// formatDetail writes the detail of a message for people: a time, how many people of how many, or a list of what changed.
+func (t composer) formatDetail(m *directory.Message) string {
 	if at, err := time.Parse(time.RFC3339, m.Detail); err == nil {
-		return t.Minute(at)
+		return t.FormatTime(at)
 	}
-	var some, all int
-	if n, _ := fmt.Sscanf(m.Detail, "%d of %d people", &some, &all); n == 2 {
-		return t.Text("%d of %d people", some, all)
+	var affected, total int
+	if n, _ := fmt.Sscanf(m.Detail, "%d of %d people", &affected, &total); n == 2 {
+		return t.Text("%d of %d people", affected, total)
 	}
 	changes := strings.Split(m.Detail, ", ")
 	for i, change := range changes {
-		if word, ok := changeWords[change]; ok {
-			changes[i] = t.Text(word)
+		if label, ok := changeLabels[change]; ok {
+			changes[i] = t.Text(label)
 		}
 	}
 	return strings.Join(changes, ", ")
 }
 
 // issuerOf returns the identity provider that a message is about, if it still exists.
-func (t teller) issuerOf(o *state.Organization, m *directory.Message) string {
+func (t composer) issuerOf(o *state.Organization, m *directory.Message) string {
 	if connection, ok := o.Connection(directory.ConnectionID(m.Subject)); ok {
 		return connection.Issuer
 	}
@@ -249,8 +249,8 @@ func (t teller) issuerOf(o *state.Organization, m *directory.Message) string {
 	return t.Text("an identity provider")
 }
 
-// noteOf returns the reviewer's note for the step that a message is about.
-func noteOf(o *state.Organization, m *directory.Message) string {
+// reviewerNote returns the reviewer's note for the step that a message is about.
+func reviewerNote(o *state.Organization, m *directory.Message) string {
 	if org := o.Record(); m.Kind == directory.MessageDirectorySync && m.At == org.SCIMSince {
 		return org.SCIMNote
 	}

@@ -14,14 +14,14 @@ import (
 	"domicile/oidc/local"
 )
 
-func (w *world) teller(operators ...string) teller {
-	return teller{directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"}, operators, ui.New().Languages()[0]}
+func (w *testEnv) composer(operators ...string) composer {
+	return composer{directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"}, operators, ui.New().Languages()[0]}
 }
 
-// sent returns the addresses of a message's mails, and what the owner or the operators read.
-func (w *world) sent(m *directory.Message) (to []string, subject, text string) {
+// render returns the addresses of a message's mails, and what the owner or the operators read.
+func (w *testEnv) render(m *directory.Message) (to []string, subject, text string) {
 	w.Helper()
-	for _, l := range w.teller("review@saas.example", "desk@saas.example").letters(w.FSM.View(), m) {
+	for _, l := range w.composer("review@saas.example", "desk@saas.example").emails(w.FSM.View(), m) {
 		if subject != "" && l.Subject != subject {
 			w.Errorf("two people read two mails: %s, %s", subject, l.Subject)
 		}
@@ -34,19 +34,19 @@ func (w *world) sent(m *directory.Message) (to []string, subject, text string) {
 }
 
 // Each message reaches those whom it concerns, and says what happened, what to do, where, and why they got it.
-func TestLetters(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "rosa@acme.example")
-	w.breakGlass("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
-	w.connection("acme", "idp", 0)
-	w.Must("acme", &command.PutConnectionRequest{ID: "r1", Connection: "idp2", ConnectionRequestChoices: directory.ConnectionRequestChoices{
+func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "rosa@acme.example")
+	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
+	w.createConnection("acme", "idp", 0)
+	w.MustApply("acme", &command.PutConnectionRequest{ID: "r1", Connection: "idp2", ConnectionRequestChoices: directory.ConnectionRequestChoices{
 		Issuer: "https://login.example", ClientID: "c", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	}})
-	w.Must("acme", &command.StepConnectionRequest{ID: "r1", To: directory.ConnectionRequestSubmitted})
-	w.Must("acme", &command.StepConnectionRequest{ID: "r1", To: directory.ConnectionRequestReturned, Note: "Please ask for a smaller set of scopes."})
+	w.MustApply("acme", &command.StepConnectionRequest{ID: "r1", To: directory.ConnectionRequestSubmitted})
+	w.MustApply("acme", &command.StepConnectionRequest{ID: "r1", To: directory.ConnectionRequestReturned, Note: "Please ask for a smaller set of scopes."})
 	operators := []string{"desk@saas.example", "review@saas.example"}
 	owner := []string{"rosa@acme.example"}
-	keepers := []string{"ana@acme.example", "bo@acme.example", "rosa@acme.example"}
+	ownerAndBreakGlass := []string{"ana@acme.example", "bo@acme.example", "rosa@acme.example"}
 	for _, tc := range []struct {
 		kind            directory.MessageKind
 		subject, detail string
@@ -68,8 +68,8 @@ func TestLetters(t *testing.T) {
 		{directory.MessageSuspended, "", "resumed", owner, []string{"lifted the suspension"}},
 		{directory.MessageSecret, "idp", "2026-12-01T12:00:00Z", owner, []string{
 			"with https://idp.example expires on Dec 1, 2026, 12:00 PM UTC."}},
-		{directory.MessageBreakGlass, "ana@acme.example", "", keepers, []string{"ana@acme.example signed in"}},
-		{directory.MessageBreakGlassList, "", "", keepers, []string{"The list of addresses"}},
+		{directory.MessageBreakGlass, "ana@acme.example", "", ownerAndBreakGlass, []string{"ana@acme.example signed in"}},
+		{directory.MessageBreakGlassList, "", "", ownerAndBreakGlass, []string{"The list of addresses"}},
 		{directory.MessageBreakGlassList, "", "bo@acme.example, old@acme.example", []string{
 			"ana@acme.example", "bo@acme.example", "old@acme.example", "rosa@acme.example"}, nil},
 		{directory.MessageDomain, "acme.example", "verified", owner, []string{"We found the DNS record"}},
@@ -83,43 +83,43 @@ func TestLetters(t *testing.T) {
 			"A sign-in to The acme was refused", "accept the new algorithm"}},
 		{directory.MessageConnection, "idp", directory.DetailAlgorithmMoved, owner, []string{
 			"https://idp.example now signs sign-ins to The acme", "no longer announces the previous one"}},
-		{directory.MessageRootTakenBack, "rosa@acme.example", "eve@evil.example", append([]string{"desk@saas.example"}, "review@saas.example", "rosa@acme.example"), []string{
+		{directory.MessageRootEmailReverted, "rosa@acme.example", "eve@evil.example", append([]string{"desk@saas.example"}, "review@saas.example", "rosa@acme.example"), []string{
 			"changed to eve@evil.example, and the previous address rosa@acme.example"}},
 		{directory.MessageDomain, "acme.example", "painted", nil, nil},
 		{99, "x", "", nil, nil},
 	} {
-		e := &directory.Message{Seq: 7, Ordinal: 1, At: stamp(w.Now()), Kind: tc.kind, Organization: "acme", Subject: tc.subject, Detail: tc.detail}
-		to, subject, text := w.sent(e)
+		e := &directory.Message{Seq: 7, Ordinal: 1, At: toLedgerTime(w.Now()), Kind: tc.kind, Organization: "acme", Subject: tc.subject, Detail: tc.detail}
+		to, subject, text := w.render(e)
 		if !slices.Equal(to, tc.to) {
-			t.Errorf("%s %s goes to %v, want %v", kindOf(e), tc.detail, to, tc.to)
+			t.Errorf("%s %s goes to %v, want %v", kindName(e), tc.detail, to, tc.to)
 		}
 		if tc.to == nil {
 			continue
 		}
 		for _, want := range append(tc.want, "Hello,\n", "\nWhen: Nov 22, 2026, 12:00 PM UTC\n", "You received this mail because ") {
 			if !strings.Contains(text, want) {
-				t.Errorf("%s %s lacks %q:\n%s", kindOf(e), tc.detail, want, text)
+				t.Errorf("%s %s lacks %q:\n%s", kindName(e), tc.detail, want, text)
 			}
 		}
 		if strings.ContainsAny(subject+text, "{}") || subject == "" {
-			t.Errorf("%s %s has holes: %s\n%s", kindOf(e), tc.detail, subject, text)
+			t.Errorf("%s %s has holes: %s\n%s", kindName(e), tc.detail, subject, text)
 		}
 		if strings.Contains(text, "Note from the reviewer") != (tc.detail == "changes_requested") {
-			t.Errorf("%s %s: somebody else's note:\n%s", kindOf(e), tc.detail, text)
+			t.Errorf("%s %s: somebody else's note:\n%s", kindName(e), tc.detail, text)
 		}
 	}
 }
 
 // The operator's words about a request for SCIM go with the mail about them only.
-func TestLetters_directorySyncNote(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "rosa@acme.example")
-	w.Must("acme", &command.StepProvisioning{To: directory.SCIMRequested})
-	w.Must("acme", &command.StepProvisioning{From: directory.SCIMRequested, Note: "Sign the contract."})
+func TestEmails_includeDirectorySyncNoteOnlyForItsStep(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "rosa@acme.example")
+	w.MustApply("acme", &command.StepProvisioning{To: directory.SCIMRequested})
+	w.MustApply("acme", &command.StepProvisioning{From: directory.SCIMRequested, Note: "Sign the contract."})
 	o, _ := w.FSM.View().Organization("acme")
 	since := o.Record().SCIMSince
 	for at, want := range map[directory.Time]bool{since: true, since - 1: false} {
-		_, _, text := w.sent(&directory.Message{At: at, Kind: directory.MessageDirectorySync, Organization: "acme", Detail: directory.DetailReturned})
+		_, _, text := w.render(&directory.Message{At: at, Kind: directory.MessageDirectorySync, Organization: "acme", Detail: directory.DetailReturned})
 		if strings.Contains(text, "Note from the reviewer: Sign the contract.\n") != want {
 			t.Errorf("about the last step: %t\n%s", want, text)
 		}
@@ -127,25 +127,25 @@ func TestLetters_directorySyncNote(t *testing.T) {
 }
 
 // The address that somebody had before is told alone, and not the new one: it may be a stranger's.
-func TestLetters_userMoved(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "rosa@acme.example")
-	letters := w.teller().letters(w.FSM.View(), &directory.Message{Seq: 7, Kind: directory.MessageUserMoved, Organization: "acme", Subject: "ann@else.example"})
-	if len(letters) != 1 || letters[0].To != "ann@else.example" {
-		t.Fatalf("letters %+v", letters)
+func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "rosa@acme.example")
+	emails := w.composer().emails(w.FSM.View(), &directory.Message{Seq: 7, Kind: directory.MessageUserEmailChanged, Organization: "acme", Subject: "ann@else.example"})
+	if len(emails) != 1 || emails[0].To != "ann@else.example" {
+		t.Fatalf("letters %+v", emails)
 	}
 	for _, want := range []string{"no longer sign in with ann@else.example", "tell the owner of The acme", "used to sign in to The acme"} {
-		if text := letters[0].String() + letters[0].Why; !strings.Contains(text, want) {
+		if text := emails[0].String() + emails[0].Why; !strings.Contains(text, want) {
 			t.Errorf("the mail lacks %q:\n%s", want, text)
 		}
 	}
 }
 
 // Somebody who is told besides the owner asks the owner, and is led to emergency access if they have it.
-func TestLetters_besidesTheOwner(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "rosa@acme.example")
-	w.breakGlass("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
+func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "rosa@acme.example")
+	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
 	const signIn, people, emergency = "https://us.example.com/console/acme/sign-in", "https://us.example.com/console/acme/people", "https://us.example.com/login/emergency"
 	for _, tc := range []struct {
 		kind            directory.MessageKind
@@ -160,29 +160,29 @@ func TestLetters_besidesTheOwner(t *testing.T) {
 		{directory.MessageCredentials, "guest@contractor.org", "passkey added", map[string]string{"rosa@acme.example": people, "guest@contractor.org": ""}},
 	} {
 		e := &directory.Message{Seq: 7, Kind: tc.kind, Organization: "acme", Subject: tc.subject, Detail: tc.detail}
-		letters := w.teller().letters(w.FSM.View(), e)
-		if len(letters) != len(tc.want) {
-			t.Errorf("%s: %d letters", kindOf(e), len(letters))
+		emails := w.composer().emails(w.FSM.View(), e)
+		if len(emails) != len(tc.want) {
+			t.Errorf("%s: %d letters", kindName(e), len(emails))
 		}
-		for _, l := range letters {
+		for _, l := range emails {
 			if l.Button.URL != tc.want[l.To] {
-				t.Errorf("%s to %s leads to %q", kindOf(e), l.To, l.Button.URL)
+				t.Errorf("%s to %s leads to %q", kindName(e), l.To, l.Button.URL)
 			}
-			if owns := l.To == "rosa@acme.example"; owns == strings.Contains(l.String(), "tell the owner") || strings.ContainsAny(l.String()+l.Why, "{}") {
-				t.Errorf("%s to %s:\n%s", kindOf(e), l.To, l.String())
+			if isOwner := l.To == "rosa@acme.example"; isOwner == strings.Contains(l.String(), "tell the owner") || strings.ContainsAny(l.String()+l.Why, "{}") {
+				t.Errorf("%s to %s:\n%s", kindName(e), l.To, l.String())
 			}
 		}
 	}
 }
 
 // The person who made a change gets no mail, or a confirmation; the others get a notice.
-func TestLetters_ownDoing(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "")
-	w.Must("acme", &command.CreateUser{ID: "rosa", Source: directory.SourceSCIM, UserFields: command.UserFields{
+func TestEmails_actorGetsConfirmationOrNothing(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "")
+	w.MustApply("acme", &command.CreateUser{ID: "rosa", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "rosa@acme.example", UserNameKey: "rosa@acme.example", DisplayName: "Rosa Lind", Emails: []string{"rosa@acme.example"}, Attributes: "{}",
 	}})
-	w.breakGlass("acme", "rosa@acme.example") // The operator gives the root user her address.
+	w.setBreakGlass("acme", "rosa@acme.example") // The operator gives the root user her address.
 	for i, tc := range []struct {
 		actor string
 		do    command.Payload
@@ -201,12 +201,12 @@ func TestLetters_ownDoing(t *testing.T) {
 		for m := range w.FSM.View().Messages() {
 			last = m
 		}
-		letters := w.teller().letters(w.FSM.View(), last)
-		if len(letters) != len(tc.want) {
-			t.Errorf("%d: %d letters about %s", i, len(letters), kindOf(last))
+		emails := w.composer().emails(w.FSM.View(), last)
+		if len(emails) != len(tc.want) {
+			t.Errorf("%d: %d letters about %s", i, len(emails), kindName(last))
 			continue
 		}
-		for j, l := range letters {
+		for j, l := range emails {
 			if !strings.Contains(l.String(), tc.want[j]) {
 				t.Errorf("%d: no %q in\n%s", i, tc.want[j], l.String())
 			}
@@ -214,45 +214,45 @@ func TestLetters_ownDoing(t *testing.T) {
 	}
 }
 
-func TestLetters_nobodyToTell(t *testing.T) {
-	w := newWorld(t)
-	w.organization("mute", "")
+func TestEmails_noneWithoutRecipients(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("mute", "")
 	for _, e := range []directory.Message{
 		{Kind: directory.MessageDomain, Organization: "mute", Subject: "mute.example", Detail: "lost"},
 		{Kind: directory.MessageDomain, Organization: "gone", Subject: "gone.example", Detail: "lost"},
 	} {
-		if to, _, _ := w.sent(&e); to != nil {
+		if to, _, _ := w.render(&e); to != nil {
 			t.Errorf("%s goes to %v", e.Organization, to)
 		}
 	}
 }
 
 // Without a root user, those who have the role of an owner are told.
-func TestLetters_ownersByRole(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "")
+func TestEmails_goToOwnerRoleWithoutRootUser(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "")
 	for _, name := range []string{"ann", "bob"} {
 		email := name + "@acme.example"
-		w.Must("acme", &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceInvited, UserFields: command.UserFields{
+		w.MustApply("acme", &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceInvited, UserFields: command.UserFields{
 			Active: true, UserName: email, UserNameKey: email, DisplayName: name, Emails: []string{email}, Attributes: "{}",
 		}})
 	}
-	w.Must("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
-	to, _, _ := w.sent(&directory.Message{Kind: directory.MessageDomain, Organization: "acme", Subject: "acme.example", Detail: "lost"})
+	w.MustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
+	to, _, _ := w.render(&directory.Message{Kind: directory.MessageDomain, Organization: "acme", Subject: "acme.example", Detail: "lost"})
 	if !slices.Equal(to, []string{"ann@acme.example"}) {
 		t.Errorf("told are %v", to)
 	}
 }
 
 // A letter about a message is the same letter, whichever node sends it.
-func TestLetters_sameID(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "rosa@acme.example")
+func TestEmails_haveStableIDs(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "rosa@acme.example")
 	ids := make(map[string]bool)
 	for range 2 {
 		for _, ordinal := range []uint32{0, 1} {
 			e := &directory.Message{Seq: 7, Ordinal: ordinal, Kind: directory.MessageDomain, Organization: "acme", Detail: "lost"}
-			for _, l := range w.teller().letters(w.FSM.View(), e) {
+			for _, l := range w.composer().emails(w.FSM.View(), e) {
 				ids[l.ID] = true
 			}
 		}
@@ -264,7 +264,7 @@ func TestLetters_sameID(t *testing.T) {
 }
 
 // Every state of a request and of a domain has a text, and every kind a name of its own.
-func TestNotices_complete(t *testing.T) {
+func TestNotices_coverAllKindsAndStates(t *testing.T) {
 	has := func(kind directory.MessageKind, detail string) bool {
 		return slices.ContainsFunc(notices[:], func(n notice) bool { return n.kind == kind && (n.detail == "" || n.detail == detail) })
 	}
@@ -275,34 +275,34 @@ func TestNotices_complete(t *testing.T) {
 	}
 	names := make(map[string]bool)
 	for kind := directory.MessageConnectionRequest; kind <= directory.MessageDirectorySync; kind++ {
-		names[kindOf(&directory.Message{Kind: kind})] = true
-		if kind != directory.MessageLogout && kind != directory.MessageSetup && kind != directory.MessageRootMoved && !has(kind, directory.DomainLost.String()) && kind != directory.MessageConnectionRequest && kind != directory.MessageDirectorySync {
+		names[kindName(&directory.Message{Kind: kind})] = true
+		if kind != directory.MessageLogout && kind != directory.MessageSetup && kind != directory.MessageRootEmailChanged && !has(kind, directory.DomainLost.String()) && kind != directory.MessageConnectionRequest && kind != directory.MessageDirectorySync {
 			t.Errorf("nobody is told of kind %d", kind)
 		}
 	}
-	if len(names) != 12 || names["unknown"] || kindOf(&directory.Message{Kind: 200}) != "unknown" {
+	if len(names) != 12 || names["unknown"] || kindName(&directory.Message{Kind: 200}) != "unknown" {
 		t.Errorf("kinds are called %v", names)
 	}
 }
 
 // The pages that mails link to exist, and their recipients can open them.
-func TestNotices_leadToPages(t *testing.T) {
-	pathsOf := func(may api.Caller) []string {
-		paths := []string{reviews.path}
-		for _, page := range pages.OfOrganization {
-			if page.For.May(may) {
+func TestNotices_linkToAccessiblePages(t *testing.T) {
+	pathsOf := func(caller api.Caller) []string {
+		paths := []string{reviewsPage.path}
+		for _, page := range pages.OrganizationPages {
+			if page.Requires.Allows(caller) {
 				paths = append(paths, pages.Root("{slug}")+strings.Replace(page.Path, ":id", "{subject}", 1))
 			}
 		}
 		return paths
 	}
-	open := pathsOf(api.Caller{Authority: api.Owner})
-	for _, n := range append(notices[:], notice{subject: "failed requests", page: directorySync}) {
-		if where := strings.NewReplacer("%7B", "{", "%7D", "}").Replace(strings.Join(open, " ")); n.page.path != "" && !slices.Contains(strings.Fields(where), n.page.path) {
-			t.Errorf("%q: the owner gets no %s of %s", n.subject, n.page.path, where)
+	allowed := pathsOf(api.Caller{Authority: api.Owner})
+	for _, n := range append(notices[:], notice{subject: "failed requests", page: directorySyncPage}) {
+		if paths := strings.NewReplacer("%7B", "{", "%7D", "}").Replace(strings.Join(allowed, " ")); n.page.path != "" && !slices.Contains(strings.Fields(paths), n.page.path) {
+			t.Errorf("%q: the owner gets no %s of %s", n.subject, n.page.path, paths)
 		}
 	}
-	if emergency.path != local.EmergencyPath {
+	if emergencyPage.path != local.EmergencyPath {
 		t.Errorf("emergency access is at %s", local.EmergencyPath)
 	}
 }

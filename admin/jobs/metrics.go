@@ -15,7 +15,7 @@ import (
 // Metrics counts what the jobs do. Labels are words of this package, never data.
 type Metrics struct {
 	runs     *prometheus.CounterVec
-	mails    *prometheus.CounterVec
+	emails   *prometheus.CounterVec
 	messages *prometheus.CounterVec
 }
 
@@ -39,7 +39,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 			Name: "domicile_duty_runs_total",
 			Help: "Runs of the leader's jobs, by name and outcome (ok, failed).",
 		}, []string{"duty", "outcome"}),
-		mails: prometheus.NewCounterVec(prometheus.CounterOpts{
+		emails: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_mails_total",
 			Help: "Mails handed to the mail server, by kind and outcome (sent, refused, failed).",
 		}, []string{"kind", "outcome"}),
@@ -48,16 +48,16 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 			Help: "Tries to deliver outbox messages, by kind and outcome (delivered, refused, failed, given_up, not_sent).",
 		}, []string{"kind", "outcome"}),
 	}
-	m.zero()
-	reg.MustRegister(m.runs, m.mails, m.messages)
+	m.initSeries()
+	reg.MustRegister(m.runs, m.emails, m.messages)
 	return m
 }
 
-// zero initializes every series of mails and messages, so that an alert on an increase also sees the first one.
-func (m *Metrics) zero() {
+// initSeries initializes every series of mails and messages, so that an alert on an increase also sees the first one.
+func (m *Metrics) initSeries() {
 	for _, kind := range append(messageKinds(), kindSyncFailures) {
 		for _, outcome := range []string{outcomeSent, outcomeRefused, outcomeFailed} {
-			m.mails.WithLabelValues(kind, outcome)
+			m.emails.WithLabelValues(kind, outcome)
 		}
 	}
 	for _, kind := range messageKinds() {
@@ -67,7 +67,7 @@ func (m *Metrics) zero() {
 	}
 }
 
-func (m *Metrics) ran(job string, err error) {
+func (m *Metrics) recordRun(job string, err error) {
 	outcome := "ok"
 	if err != nil {
 		outcome = outcomeFailed
@@ -75,15 +75,17 @@ func (m *Metrics) ran(job string, err error) {
 	m.runs.WithLabelValues(job, outcome).Inc()
 }
 
-func (m *Metrics) mail(kind, outcome string) { m.mails.WithLabelValues(kind, outcome).Inc() }
+func (m *Metrics) recordEmail(kind, outcome string) { m.emails.WithLabelValues(kind, outcome).Inc() }
 
-func (m *Metrics) message(kind, outcome string) { m.messages.WithLabelValues(kind, outcome).Inc() }
+func (m *Metrics) recordMessage(kind, outcome string) {
+	m.messages.WithLabelValues(kind, outcome).Inc()
+}
 
-func outcomeOf(err error) string {
+func emailOutcome(err error) string {
 	switch {
 	case err == nil:
 		return outcomeSent
-	case errors.Is(err, mail.ErrRefused):
+	case errors.Is(err, mail.ErrRejected):
 		return outcomeRefused
 	}
 	return outcomeFailed
@@ -129,10 +131,10 @@ func (g *Gauges) Collect(metrics chan<- prometheus.Metric) {
 	gauge := func(desc *prometheus.Desc, value float64, label string) {
 		metrics <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, label)
 	}
-	now := stamp(g.now())
+	now := toLedgerTime(g.now())
 	waiting, oldest := make(map[string]float64), make(map[string]float64)
 	for message := range view.Messages() {
-		kind := kindOf(message)
+		kind := kindName(message)
 		waiting[kind]++
 		oldest[kind] = max(oldest[kind], seconds(now-message.At))
 	}

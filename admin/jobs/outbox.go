@@ -18,16 +18,16 @@ import (
 
 // How messages are delivered.
 const (
-	outboxPause  = time.Second      // between polls for waiting messages
-	queueWorkers = 4                // deliveries to one receiver at once
-	againMin     = time.Second      // between tries, while a receiver fails
-	againMax     = 10 * time.Minute // likewise
-	lastTry      = 10 * time.Minute // before the ledger drops a message
-	backlogAge   = time.Minute      // from which a message was probably tried by an earlier leader
+	outboxPollInterval = time.Second      // between polls for waiting messages
+	queueWorkers       = 4                // deliveries to one receiver at once
+	minRetryDelay      = time.Second      // between tries, while a receiver fails
+	maxRetryDelay      = 10 * time.Minute // likewise
+	finalAttemptMargin = 10 * time.Minute // before the ledger drops a message
+	backlogAge         = time.Minute      // from which a message was probably tried by an earlier leader
 )
 
-// LogoutPatience is how long an application has to accept a logout; one that was scaled to zero has to start first.
-const LogoutPatience = time.Minute
+// LogoutTimeout is how long an application has to accept a logout; one that was scaled to zero has to start first.
+const LogoutTimeout = time.Minute
 
 // errRejected marks a logout that the application has rejected. It says nothing about other logouts.
 var errRejected = errors.New("the logout was rejected")
@@ -36,11 +36,11 @@ var errRejected = errors.New("the logout was rejected")
 // that a slow one delays no others. Retry state is kept in memory only: a new leader starts over.
 type outbox struct {
 	Deps
-	work sync.WaitGroup // deliveries under way
+	workers sync.WaitGroup // deliveries under way
 
-	mu     sync.Mutex // guards what follows, and what is in it
-	known  map[directory.MessageID]*delivery
-	queues map[destination]*queue
+	mu         sync.Mutex // guards what follows, and what is in it
+	deliveries map[directory.MessageID]*delivery
+	queues     map[destination]*queue
 }
 
 // destination is the application that a queue leads to; empty: the mail server.
@@ -61,18 +61,18 @@ type delivery struct {
 	*directory.Message
 	phase phase
 	backoff
-	rejected bool     // the last try failed because of this message, not because of the receiver
-	told     []string // addresses whose mail was accepted
-	resting  []string // addresses that are skipped until the deferred ones have their mail
-	verdict  error    // about one of these
+	rejected  bool     // the last try failed because of this message, not because of the receiver
+	accepted  []string // addresses whose mail was accepted
+	failed    []string // addresses that are skipped until the deferred ones have their mail
+	failedErr error    // about one of these
 }
 
 type phase uint8
 
 const (
-	waits phase = iota
-	underWay
-	settled // to be acknowledged
+	phaseWaiting phase = iota
+	phaseInFlight
+	phaseDone // to be acknowledged
 )
 
 // backoff is when the next try may be, and the pause before it.
@@ -81,9 +81,9 @@ type backoff struct {
 	wait time.Duration
 }
 
-// later doubles the pause, within bounds.
-func (b *backoff) later(now time.Time, least, most time.Duration) {
-	b.wait = min(max(2*b.wait, least), most)
+// increase doubles the pause, within bounds.
+func (b *backoff) increase(now time.Time, minDelay, maxDelay time.Duration) {
+	b.wait = min(max(2*b.wait, minDelay), maxDelay)
 	b.due = now.Add(seal.Jitter(b.wait))
 }
 
@@ -97,7 +97,7 @@ func (o *outbox) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("look for messages: %w", err)
 	}
-	if local.MessageCount() == 0 && o.idle() {
+	if local.MessageCount() == 0 && o.isIdle() {
 		return nil
 	}
 	if err := o.acknowledge(ctx); err != nil {
@@ -107,23 +107,23 @@ func (o *outbox) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("look for messages: %w", err)
 	}
-	o.sort(view)
-	o.begin(ctx)
+	o.refillQueues(view)
+	o.startWorkers(ctx)
 	return nil
 }
 
 // wait waits for the deliveries that are under way.
-func (o *outbox) wait() { o.work.Wait() }
+func (o *outbox) wait() { o.workers.Wait() }
 
-func (o *outbox) idle() bool {
+func (o *outbox) isIdle() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return len(o.known) == 0
+	return len(o.deliveries) == 0
 }
 
 // acknowledge tells the ledger what was delivered, or given up.
 func (o *outbox) acknowledge(ctx context.Context) error {
-	for ids := range slices.Chunk(o.settled(), command.MaxMessageIDs) {
+	for ids := range slices.Chunk(o.doneIDs(), command.MaxMessageIDs) {
 		if err := o.propose(ctx, "", &command.AckMessages{IDs: ids}); err != nil {
 			return fmt.Errorf("acknowledge messages: %w", err)
 		}
@@ -131,38 +131,38 @@ func (o *outbox) acknowledge(ctx context.Context) error {
 	return nil
 }
 
-func (o *outbox) settled() []directory.MessageID {
+func (o *outbox) doneIDs() []directory.MessageID {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	var ids []directory.MessageID
-	for id, d := range o.known {
-		if d.phase == settled {
+	for id, d := range o.deliveries {
+		if d.phase == phaseDone {
 			ids = append(ids, id)
 		}
 	}
 	return ids
 }
 
-// sort queues the messages that are due, and forgets those that are no longer in the ledger.
-func (o *outbox) sort(view *state.View) {
+// refillQueues queues the messages that are due, and forgets those that are no longer in the ledger.
+func (o *outbox) refillQueues(view *state.View) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := o.Now()
 	for _, q := range o.queues {
 		q.waiting, q.rejected = nil, nil
 	}
-	known := make(map[directory.MessageID]*delivery, view.MessageCount())
+	deliveries := make(map[directory.MessageID]*delivery, view.MessageCount())
 	for message := range view.Messages() {
 		id := directory.MessageID{Seq: message.Seq, Ordinal: message.Ordinal}
-		d := o.known[id]
+		d := o.deliveries[id]
 		if d == nil {
 			d = &delivery{Message: message}
-			if at := instant(message.At); now.Sub(at) > backlogAge {
+			if at := fromLedgerTime(message.At); now.Sub(at) > backlogAge {
 				d.due = at // sorts it behind new messages
 			}
 		}
-		known[id] = d
-		if d.phase != waits || now.Before(d.due) {
+		deliveries[id] = d
+		if d.phase != phaseWaiting || now.Before(d.due) {
 			continue
 		}
 		q := o.queues[message.Application]
@@ -176,7 +176,7 @@ func (o *outbox) sort(view *state.View) {
 			q.waiting = append(q.waiting, d)
 		}
 	}
-	o.known = known
+	o.deliveries = deliveries
 	byDue := func(a, b *delivery) int { return a.due.Compare(b.due) }
 	for _, q := range o.queues {
 		slices.SortStableFunc(q.waiting, byDue)
@@ -184,8 +184,8 @@ func (o *outbox) sort(view *state.View) {
 	}
 }
 
-// begin starts as many workers for each queue as there is work for, up to queueWorkers.
-func (o *outbox) begin(ctx context.Context) {
+// startWorkers starts as many workers for each queue as there is work for, up to queueWorkers.
+func (o *outbox) startWorkers(ctx context.Context) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := o.Now()
@@ -196,44 +196,44 @@ func (o *outbox) begin(ctx context.Context) {
 		}
 		for range min(work, queueWorkers-q.busy) {
 			q.busy++
-			o.work.Go(func() { o.serve(ctx, q) })
+			o.workers.Go(func() { o.runWorker(ctx, q) })
 		}
 	}
 }
 
-// serve delivers the messages of a queue until there is nothing more to do.
-func (o *outbox) serve(ctx context.Context, q *queue) {
+// runWorker delivers the messages of a queue until there is nothing more to do.
+func (o *outbox) runWorker(ctx context.Context, q *queue) {
 	for {
 		d := o.next(ctx, q)
 		if d == nil {
 			return
 		}
 		var outcome string
-		err := guard(ctx, func(ctx context.Context) (err error) {
+		err := runWithRecover(ctx, func(ctx context.Context) (err error) {
 			outcome, err = o.deliver(ctx, d)
 			return err
 		})
-		o.settle(ctx, q, d, outcome, err)
+		o.recordAttempt(ctx, q, d, outcome, err)
 	}
 }
 
 // next takes the first delivery off a queue; nil ends a worker. While the receiver fails, one worker stays to probe it.
 func (o *outbox) next(ctx context.Context, q *queue) *delivery {
-	mine := ctx.Err() == nil && o.Leads() // else the new leader goes on
+	leading := ctx.Err() == nil && o.IsLeader() // else the new leader goes on
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	trouble := q.wait > 0 && (q.busy > 1 || o.Now().Before(q.due))
+	backingOff := q.wait > 0 && (q.busy > 1 || o.Now().Before(q.due))
 	from := &q.waiting
 	if len(q.waiting) == 0 && !q.retrying {
 		from = &q.rejected
 	}
-	if !mine || trouble || len(*from) == 0 {
+	if !leading || backingOff || len(*from) == 0 {
 		q.busy--
 		return nil
 	}
 	d := (*from)[0]
 	*from = (*from)[1:]
-	d.phase = underWay
+	d.phase = phaseInFlight
 	q.retrying = q.retrying || d.rejected
 	return d
 }
@@ -243,16 +243,16 @@ func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err 
 	switch d.Kind {
 	case directory.MessageSetup:
 		return o.deliverLink(o.Setup != nil, func() error { return o.Setup(ctx, d.Organization, d.Subject) })
-	case directory.MessageRootMoved:
+	case directory.MessageRootEmailChanged:
 		return o.deliverLink(o.Moved != nil, func() error { return o.Moved(ctx, d.Organization, d.Seq) })
 	case directory.MessageLogout:
 	default:
-		return o.deliverMails(ctx, d)
+		return o.deliverEmails(ctx, d)
 	}
 	if o.Logout == nil {
 		return outcomeNotSent, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, LogoutPatience)
+	ctx, cancel := context.WithTimeout(ctx, LogoutTimeout)
 	defer cancel()
 	err = o.Logout(ctx, d.Message)
 	if directory.KindOf(err) == directory.KindInvalid {
@@ -262,8 +262,8 @@ func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err 
 }
 
 // deliverLink mails a link to one address, unless the link would no longer work.
-func (o *outbox) deliverLink(known bool, send func() error) (outcome string, err error) {
-	if o.Post == nil || !known {
+func (o *outbox) deliverLink(configured bool, send func() error) (outcome string, err error) {
+	if o.Mailer == nil || !configured {
 		return outcomeNotSent, nil
 	}
 	err = send()
@@ -271,75 +271,75 @@ func (o *outbox) deliverLink(known bool, send func() error) (outcome string, err
 	case directory.KindInvalid, directory.KindNotFound:
 		return outcomeNotSent, nil
 	case directory.KindTooLarge: // it had many just now
-		return "", fmt.Errorf("%w: %w", mail.ErrPutOff, err)
+		return "", fmt.Errorf("%w: %w", mail.ErrDeferred, err)
 	}
 	return outcomeDelivered, err
 }
 
-// deliverMails mails all recipients of a message that an earlier try did not reach. A failure for one does not block the others.
-func (o *outbox) deliverMails(ctx context.Context, d *delivery) (outcome string, err error) {
+// deliverEmails mails all recipients of a message that an earlier try did not reach. A failure for one does not block the others.
+func (o *outbox) deliverEmails(ctx context.Context, d *delivery) (outcome string, err error) {
 	view, err := o.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return "", err
 	}
-	letters := o.teller().letters(view, d.Message)
-	if o.Post == nil || len(letters) == 0 {
+	emails := o.composer().emails(view, d.Message)
+	if o.Mailer == nil || len(emails) == 0 {
 		return outcomeNotSent, nil
 	}
-	var putOff error
-	for _, l := range letters {
-		if slices.Contains(d.told, l.To) || slices.Contains(d.resting, l.To) {
+	var deferredErr error
+	for _, email := range emails {
+		if slices.Contains(d.accepted, email.To) || slices.Contains(d.failed, email.To) {
 			continue
 		}
-		switch err := o.mail(ctx, kindOf(d.Message), l); {
+		switch err := o.sendEmail(ctx, kindName(d.Message), email); {
 		case err == nil:
-			d.told = append(d.told, l.To)
-		case errors.Is(err, mail.ErrPutOff):
-			putOff = err
-		case aboutLetter(err):
-			d.resting = append(d.resting, l.To)
-			if d.verdict == nil || errors.Is(err, mail.ErrUnanswered) {
-				d.verdict = err
+			d.accepted = append(d.accepted, email.To)
+		case errors.Is(err, mail.ErrDeferred):
+			deferredErr = err
+		case isRecipientError(err):
+			d.failed = append(d.failed, email.To)
+			if d.failedErr == nil || errors.Is(err, mail.ErrUnconfirmed) {
+				d.failedErr = err
 			}
 		default:
 			return "", err
 		}
 	}
-	if putOff != nil {
-		return "", putOff
+	if deferredErr != nil {
+		return "", deferredErr
 	}
-	verdict := d.verdict
-	d.resting, d.verdict = nil, nil
-	return outcomeDelivered, verdict
+	failedErr := d.failedErr
+	d.failed, d.failedErr = nil, nil
+	return outcomeDelivered, failedErr
 }
 
-// aboutLetter reports whether an error affects only one letter, not the mail server.
-func aboutLetter(err error) bool {
-	return errors.Is(err, mail.ErrRefused) || errors.Is(err, mail.ErrPutOff) || errors.Is(err, mail.ErrUnanswered)
+// isRecipientError reports whether an error affects only one letter, not the mail server.
+func isRecipientError(err error) bool {
+	return errors.Is(err, mail.ErrRejected) || errors.Is(err, mail.ErrDeferred) || errors.Is(err, mail.ErrUnconfirmed)
 }
 
-// settle notes how a try ended.
-func (o *outbox) settle(ctx context.Context, q *queue, d *delivery, outcome string, err error) {
+// recordAttempt notes how a try ended.
+func (o *outbox) recordAttempt(ctx context.Context, q *queue, d *delivery, outcome string, err error) {
 	o.mu.Lock()
-	again := d.rejected
-	q.retrying = q.retrying && !again
+	wasRejected := d.rejected
+	q.retrying = q.retrying && !wasRejected
 	o.mu.Unlock()
 	if err != nil && ctx.Err() != nil { // this node stops; its successor tries
 		return
 	}
 	if err == nil {
 		o.finish(q, d)
-		o.Metrics.message(kindOf(d.Message), outcome)
+		o.Metrics.recordMessage(kindName(d.Message), outcome)
 		return
 	}
-	outcome = o.putOff(q, d, err)
-	o.Metrics.message(kindOf(d.Message), outcome)
+	outcome = o.scheduleRetry(q, d, err)
+	o.Metrics.recordMessage(kindName(d.Message), outcome)
 	level := slog.LevelWarn
-	if again && outcome != outcomeGivenUp && errors.Is(err, errRejected) {
+	if wasRejected && outcome != outcomeGivenUp && errors.Is(err, errRejected) {
 		level = slog.LevelDebug // Thousands of logouts may be rejected every ten minutes.
 	}
 	o.Logger.LogAttrs(ctx, level, "an outbox message could not be delivered",
-		slog.String("kind", kindOf(d.Message)), slog.String("outcome", outcome), slog.Uint64("seq", d.Seq),
+		slog.String("kind", kindName(d.Message)), slog.String("outcome", outcome), slog.Uint64("seq", d.Seq),
 		slog.String("organization", string(d.Organization)), slog.String("application", string(d.Application)),
 		slog.Any("error", err))
 }
@@ -347,41 +347,41 @@ func (o *outbox) settle(ctx context.Context, q *queue, d *delivery, outcome stri
 func (o *outbox) finish(q *queue, d *delivery) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	d.phase, q.backoff = settled, backoff{}
+	d.phase, q.backoff = phaseDone, backoff{}
 }
 
-// putOff retries a delivery later. It pauses the whole queue, unless the receiver works and rejected only this message.
-func (o *outbox) putOff(q *queue, d *delivery, err error) (outcome string) {
+// scheduleRetry retries a delivery later. It pauses the whole queue, unless the receiver works and rejected only this message.
+func (o *outbox) scheduleRetry(q *queue, d *delivery, err error) (outcome string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := o.Now()
-	d.phase, d.rejected = waits, aboutLetter(err) || errors.Is(err, errRejected)
+	d.phase, d.rejected = phaseWaiting, isRecipientError(err) || errors.Is(err, errRejected)
 	if d.rejected {
 		q.backoff = backoff{}
 	} else if !now.Before(q.due) { // simultaneous failures count once
-		q.later(now, againMin, againMax)
+		q.increase(now, minRetryDelay, maxRetryDelay)
 	}
 	switch {
 	case errors.Is(err, errRejected):
-		return d.refused(now, againMin, againMax)
-	case errors.Is(err, mail.ErrRefused):
-		return d.refused(now, betweenMails, refusedMax)
-	case errors.Is(err, mail.ErrUnanswered): // it may have arrived, so do not repeat it every few minutes
-		d.later(now, betweenMails, refusedMax)
+		return d.retryRejected(now, minRetryDelay, maxRetryDelay)
+	case errors.Is(err, mail.ErrRejected):
+		return d.retryRejected(now, minEmailInterval, maxRejectedBackoff)
+	case errors.Is(err, mail.ErrUnconfirmed): // it may have arrived, so do not repeat it every few minutes
+		d.increase(now, minEmailInterval, maxRejectedBackoff)
 	default:
-		d.later(now, againMin, againMax)
+		d.increase(now, minRetryDelay, maxRetryDelay)
 	}
 	return outcomeFailed
 }
 
-// refused schedules the next try of a rejected message. The last one is shortly before the ledger would drop the message.
-func (d *delivery) refused(now time.Time, least, most time.Duration) (outcome string) {
-	last := instant(d.At + directory.MessageLife).Add(-lastTry)
+// retryRejected schedules the next try of a rejected message. The last one is shortly before the ledger would drop the message.
+func (d *delivery) retryRejected(now time.Time, minDelay, maxDelay time.Duration) (outcome string) {
+	last := fromLedgerTime(d.At + directory.MessageTTL).Add(-finalAttemptMargin)
 	if !now.Before(last) {
-		d.phase = settled
+		d.phase = phaseDone
 		return outcomeGivenUp
 	}
-	if d.later(now, least, most); d.due.After(last) {
+	if d.increase(now, minDelay, maxDelay); d.due.After(last) {
 		d.due = last
 	}
 	return outcomeRefused

@@ -24,9 +24,9 @@ import (
 // receiver is an application's back-channel on loopback. It keeps the sids that it took.
 type receiver struct {
 	*httptest.Server
-	broken atomic.Bool   // it answers 500
-	stuck  chan struct{} // if set, it answers nobody before this is closed
-	asked  atomic.Int64
+	broken   atomic.Bool   // it answers 500
+	stuck    chan struct{} // if set, it answers nobody before this is closed
+	requests atomic.Int64
 
 	mu   sync.Mutex
 	sids []string
@@ -41,7 +41,7 @@ func newReceiver(t *testing.T) *receiver {
 }
 
 func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	r.asked.Add(1)
+	r.requests.Add(1)
 	if r.stuck != nil {
 		select {
 		case <-r.stuck:
@@ -58,14 +58,14 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	r.sids = append(r.sids, req.FormValue("sid"))
 }
 
-func (r *receiver) got() []string {
+func (r *receiver) receivedSIDs() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Sorted(slices.Values(r.sids))
 }
 
-// logoutTo posts logouts to the receivers of their applications.
-func logoutTo(receivers map[directory.ApplicationID]*receiver) func(context.Context, *directory.Message) error {
+// newLogoutFunc posts logouts to the receivers of their applications.
+func newLogoutFunc(receivers map[directory.ApplicationID]*receiver) func(context.Context, *directory.Message) error {
 	return func(ctx context.Context, m *directory.Message) error {
 		form := url.Values{"sid": {m.Detail}}.Encode()
 		req, err := http.NewRequestWithContext(ctx, http.MethodPost, receivers[m.Application].URL, strings.NewReader(form))
@@ -86,18 +86,18 @@ func logoutTo(receivers map[directory.ApplicationID]*receiver) func(context.Cont
 	}
 }
 
-// outboxWith returns the job of one node, without the scheduler around it.
-func (w *world) outboxWith(change func(*Deps)) *outbox {
+// newOutbox returns the job of one node, without the scheduler around it.
+func (w *testEnv) newOutbox(configure func(*Deps)) *outbox {
 	w.Helper()
 	deps := w.deps()
-	if change != nil {
-		change(&deps)
+	if configure != nil {
+		configure(&deps)
 	}
 	return newOutbox(deps)
 }
 
-// round is one look and all that comes of it.
-func (w *world) round(o *outbox) {
+// runOutbox is one look and all that comes of it.
+func (w *testEnv) runOutbox(o *outbox) {
 	w.Helper()
 	if err := o.run(w.Context()); err != nil {
 		w.Errorf("the job failed: %v", err)
@@ -105,105 +105,105 @@ func (w *world) round(o *outbox) {
 	o.wait()
 }
 
-func (w *world) waiting() int { return w.FSM.View().MessageCount() }
+func (w *testEnv) pendingMessages() int { return w.FSM.View().MessageCount() }
 
-func (w *world) breakGlass(org directory.OrganizationID, root string, addresses ...string) {
+func (w *testEnv) setBreakGlass(org directory.OrganizationID, root string, addresses ...string) {
 	w.Helper()
-	w.Must(org, &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+	w.MustApply(org, &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: string(org), Name: "The " + string(org), RootEmail: root, Profile: directory.ProfileInterop,
 		Domains: []string{string(org) + ".example"}, BreakGlass: addresses,
 	}})
 }
 
-// hasty is a scheduler of messages that looks all the time.
-func hasty(deps Deps) *Scheduler {
+// newFastScheduler is a scheduler of messages that looks all the time.
+func newFastScheduler(deps Deps) *Scheduler {
 	c := New(deps)
 	c.jobs = c.jobs[:1]
-	c.jobs[0].every = 5 * time.Millisecond
+	c.jobs[0].interval = 5 * time.Millisecond
 	return c
 }
 
 // The addresses before a change hear of it, too, and each once; then the message is acknowledged.
-func TestOutbox_mailedOnceToAll(t *testing.T) {
-	w := newWorld(t)
-	defer w.serveMail()()
-	w.organization("acme", "rosa@acme.example")
-	o := w.outboxWith(nil)
-	w.breakGlass("acme", "rosa@acme.example", "ana@acme.example", "rosa@acme.example")
-	w.breakGlass("acme", "rosa@acme.example", "bo@acme.example")
+func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
+	w := newTestEnv(t)
+	defer w.startMailServer()()
+	w.createOrganization("acme", "rosa@acme.example")
+	o := w.newOutbox(nil)
+	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "rosa@acme.example")
+	w.setBreakGlass("acme", "rosa@acme.example", "bo@acme.example")
 	for range 5 {
-		w.round(o)
+		w.runOutbox(o)
 		w.Advance(time.Second)
 	}
 	// Once about the first list, to those of the present one, and once about the second, to those of the first as well.
-	w.mailed("in the end", "ana@acme.example", "bo@acme.example", "bo@acme.example", "rosa@acme.example", "rosa@acme.example")
-	if w.waiting() != 0 || len(o.known) != 0 || w.finishes.Load() != 1 {
-		t.Errorf("%d messages wait, %d are remembered, %d commands acknowledged them", w.waiting(), len(o.known), w.finishes.Load())
+	w.checkRecipients("in the end", "ana@acme.example", "bo@acme.example", "bo@acme.example", "rosa@acme.example", "rosa@acme.example")
+	if w.pendingMessages() != 0 || len(o.deliveries) != 0 || w.ackCommands.Load() != 1 {
+		t.Errorf("%d messages wait, %d are remembered, %d commands acknowledged them", w.pendingMessages(), len(o.deliveries), w.ackCommands.Load())
 	}
-	if n := counted(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeDelivered)); n != 2 {
+	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeDelivered)); n != 2 {
 		t.Errorf("%v counted as delivered", n)
 	}
 }
 
 // Somebody who may sign in here from now on is mailed how, until the mail is taken; one who may not any more is not.
-func TestOutbox_setup(t *testing.T) {
-	w := newWorld(t)
-	defer w.serveMail()()
-	var asked []string
-	answers := []error{directory.Unavailable(time.Second, nil, "no mail server"), nil, directory.Errorf(directory.KindInvalid, "email", "an outsider")}
-	o := w.outboxWith(func(d *Deps) {
+func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
+	w := newTestEnv(t)
+	defer w.startMailServer()()
+	var calls []string
+	results := []error{directory.Unavailable(time.Second, nil, "no mail server"), nil, directory.Errorf(directory.KindInvalid, "email", "an outsider")}
+	o := w.newOutbox(func(d *Deps) {
 		d.Setup = func(_ context.Context, organization directory.OrganizationID, address string) error {
-			asked = append(asked, string(organization)+" "+address)
-			return answers[len(asked)-1]
+			calls = append(calls, string(organization)+" "+address)
+			return results[len(calls)-1]
 		}
 	})
-	w.organization("acme", "rosa@acme.example")
-	eventually(t, "it is acknowledged", func() bool { w.round(o); w.Advance(time.Second); return w.waiting() == 0 })
-	w.breakGlass("acme", "rosa@acme.example", "ana@acme.example")
-	eventually(t, "that one too", func() bool { w.round(o); w.Advance(time.Second); return len(asked) == 3 })
-	if want := []string{"acme rosa@acme.example", "acme rosa@acme.example", "acme ana@acme.example"}; !slices.Equal(asked, want) {
-		t.Errorf("asked for %v, want %v", asked, want)
+	w.createOrganization("acme", "rosa@acme.example")
+	eventually(t, "it is acknowledged", func() bool { w.runOutbox(o); w.Advance(time.Second); return w.pendingMessages() == 0 })
+	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
+	eventually(t, "that one too", func() bool { w.runOutbox(o); w.Advance(time.Second); return len(calls) == 3 })
+	if want := []string{"acme rosa@acme.example", "acme rosa@acme.example", "acme ana@acme.example"}; !slices.Equal(calls, want) {
+		t.Errorf("asked for %v, want %v", calls, want)
 	}
 }
 
 // The root user's address before is told which change it may take back, as long as it may.
-func TestOutbox_rootMoved(t *testing.T) {
-	w := newWorld(t)
-	defer w.serveMail()()
-	w.organization("acme", "rosa@acme.example")
-	w.Must("acme", &command.PutRecovery{Email: "rosa@acme.example", Handle: "h", Hashes: []directory.Hash{{1}}})
-	w.Must("acme", &command.MoveRoot{From: "rosa@acme.example", To: "it@acme.example", Challenge: directory.Hash{2}, ChallengeExpiry: stamp(w.Now().Add(time.Minute))})
+func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
+	w := newTestEnv(t)
+	defer w.startMailServer()()
+	w.createOrganization("acme", "rosa@acme.example")
+	w.MustApply("acme", &command.PutRecovery{Email: "rosa@acme.example", Handle: "h", Hashes: []directory.Hash{{1}}})
+	w.MustApply("acme", &command.MoveRoot{From: "rosa@acme.example", To: "it@acme.example", Challenge: directory.Hash{2}, ChallengeExpiry: toLedgerTime(w.Now().Add(time.Minute))})
 	o, _ := w.FSM.View().Organization("acme")
-	var told []uint64
-	jobs := w.outboxWith(func(d *Deps) {
+	var seqs []uint64
+	jobs := w.newOutbox(func(d *Deps) {
 		d.Moved = func(_ context.Context, _ directory.OrganizationID, seq uint64) error {
-			told = append(told, seq)
+			seqs = append(seqs, seq)
 			return directory.Errorf(directory.KindNotFound, "", "taken back already")
 		}
 	})
-	eventually(t, "it is acknowledged", func() bool { w.round(jobs); w.Advance(time.Second); return w.waiting() == 0 })
-	if want := o.Record().RootMoves[0].Seq; len(told) != 1 || told[0] != want {
-		t.Errorf("told of %v, want %d", told, want)
+	eventually(t, "it is acknowledged", func() bool { w.runOutbox(jobs); w.Advance(time.Second); return w.pendingMessages() == 0 })
+	if want := o.Record().RootMoves[0].Seq; len(seqs) != 1 || seqs[0] != want {
+		t.Errorf("told of %v, want %d", seqs, want)
 	}
 }
 
 // Without the means, or with nobody to tell, messages are counted and acknowledged, in commands of a bounded size.
-func TestOutbox_notSent(t *testing.T) {
-	w := newWorld(t)
-	w.organization("acme", "")
+func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
+	w := newTestEnv(t)
+	w.createOrganization("acme", "")
 	for i := range command.MaxMessageIDs + 1 {
-		w.breakGlass("acme", "", fmt.Sprintf("a%d@acme.example", i%2))
+		w.setBreakGlass("acme", "", fmt.Sprintf("a%d@acme.example", i%2))
 	}
-	w.applications("shop")
-	w.logouts("shop", 1)
+	w.createApplications("shop")
+	w.queueLogouts("shop", 1)
 	w.address = "127.0.0.1:1"
-	o := w.outboxWith(func(d *Deps) { d.Post = nil })
-	eventually(t, "all are acknowledged", func() bool { w.round(o); return w.waiting() == 0 })
-	if w.finishes.Load() != 3 { // each new list comes with a mail to its new address
-		t.Errorf("%d commands acknowledged %d messages", w.finishes.Load(), 2*(command.MaxMessageIDs+1)+1)
+	o := w.newOutbox(func(d *Deps) { d.Mailer = nil })
+	eventually(t, "all are acknowledged", func() bool { w.runOutbox(o); return w.pendingMessages() == 0 })
+	if w.ackCommands.Load() != 3 { // each new list comes with a mail to its new address
+		t.Errorf("%d commands acknowledged %d messages", w.ackCommands.Load(), 2*(command.MaxMessageIDs+1)+1)
 	}
-	lists := counted(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeNotSent))
-	logouts := counted(t, o.Metrics.messages.WithLabelValues("logout", outcomeNotSent))
+	lists := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeNotSent))
+	logouts := counterValue(t, o.Metrics.messages.WithLabelValues("logout", outcomeNotSent))
 	if lists != command.MaxMessageIDs+1 || logouts != 1 {
 		t.Errorf("%v lists and %v logouts counted as not sent", lists, logouts)
 	}
@@ -211,39 +211,39 @@ func TestOutbox_notSent(t *testing.T) {
 
 // If a leader delivered a message but could not acknowledge it, the next one delivers it again. Nothing is lost, and nothing is
 // delivered once it is acknowledged.
-func TestOutbox_leaderChange(t *testing.T) {
-	w := newWorld(t)
+func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
+	w := newTestEnv(t)
 	w.address = "127.0.0.1:1"
 	shop := newReceiver(t)
-	w.applications("shop")
-	sids := w.logouts("shop", 20)
+	w.createApplications("shop")
+	sids := w.queueLogouts("shop", 20)
 	var leader atomic.Int64
 	node := func(number int64) *Scheduler {
 		deps := w.deps()
-		deps.Post, deps.Logout = nil, logoutTo(map[directory.ApplicationID]*receiver{"shop": shop, "wiki": shop})
-		deps.Leads = func() bool { return leader.Load() == number }
-		return hasty(deps)
+		deps.Mailer, deps.Logout = nil, newLogoutFunc(map[directory.ApplicationID]*receiver{"shop": shop, "wiki": shop})
+		deps.IsLeader = func() bool { return leader.Load() == number }
+		return newFastScheduler(deps)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	for number := range int64(2) {
 		running.Go(func() { node(number + 1).Run(ctx) })
 	}
-	w.Before(deaf)
+	w.BeforeApply(failUnavailable)
 	leader.Store(1)
-	eventually(t, "the first leader delivers", func() bool { return len(shop.got()) == 20 })
+	eventually(t, "the first leader delivers", func() bool { return len(shop.receivedSIDs()) == 20 })
 	leader.Store(2)
-	w.Before(nil)
-	eventually(t, "the second leader acknowledges it", func() bool { return w.waiting() == 0 })
-	twice := shop.got()
+	w.BeforeApply(nil)
+	eventually(t, "the second leader acknowledges it", func() bool { return w.pendingMessages() == 0 })
+	twice := shop.receivedSIDs()
 	if got := slices.Compact(slices.Clone(twice)); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || len(twice) != 40 {
 		t.Errorf("%d deliveries of %v", len(twice), got)
 	}
 	leader.Store(1)
-	w.applications("wiki")
-	w.logouts("wiki", 1)
-	eventually(t, "the first leader leads again", func() bool { return w.waiting() == 0 })
-	if n := len(shop.got()); n != 41 {
+	w.createApplications("wiki")
+	w.queueLogouts("wiki", 1)
+	eventually(t, "the first leader leads again", func() bool { return w.pendingMessages() == 0 })
+	if n := len(shop.receivedSIDs()); n != 41 {
 		t.Errorf("%d deliveries in the end", n)
 	}
 	cancel()
@@ -251,26 +251,26 @@ func TestOutbox_leaderChange(t *testing.T) {
 }
 
 // An application that never answers holds up neither the others nor the mails, and lets the node stop.
-func TestOutbox_slowReceiver(t *testing.T) {
-	w := newWorld(t)
-	defer w.serveMail()()
+func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
+	w := newTestEnv(t)
+	defer w.startMailServer()()
 	slow, quick := newReceiver(t), newReceiver(t)
 	slow.stuck = make(chan struct{})
-	w.applications("slow", "quick")
-	w.logouts("slow", 50)
-	sids := w.logouts("quick", 50)
-	w.breakGlass("acme", "", "ana@acme.example")
+	w.createApplications("slow", "quick")
+	w.queueLogouts("slow", 50)
+	sids := w.queueLogouts("quick", 50)
+	w.setBreakGlass("acme", "", "ana@acme.example")
 	deps := w.deps()
-	deps.Logout = logoutTo(map[directory.ApplicationID]*receiver{"slow": slow, "quick": quick})
-	c := hasty(deps)
+	deps.Logout = newLogoutFunc(map[directory.ApplicationID]*receiver{"slow": slow, "quick": quick})
+	c := newFastScheduler(deps)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { c.Run(ctx); close(done) }()
 	eventually(t, "the others are served, and the slow one is asked", func() bool {
-		return len(quick.got()) == len(sids) && len(w.sink.Letters()) == 1 && w.waiting() == 50 && slow.asked.Load() >= queueWorkers
+		return len(quick.receivedSIDs()) == len(sids) && len(w.sink.Messages()) == 1 && w.pendingMessages() == 50 && slow.requests.Load() >= queueWorkers
 	})
-	if asked := slow.asked.Load(); asked != queueWorkers || len(slow.got()) != 0 {
-		t.Errorf("the slow one was asked %d times at once", asked)
+	if n := slow.requests.Load(); n != queueWorkers || len(slow.receivedSIDs()) != 0 {
+		t.Errorf("the slow one was asked %d times at once", n)
 	}
 	cancel()
 	<-done
@@ -278,37 +278,37 @@ func TestOutbox_slowReceiver(t *testing.T) {
 }
 
 // A receiver that fails is asked less and less, whatever waits for it, and gets all of it when it is back.
-func TestOutbox_brokenReceiver(t *testing.T) {
-	w := newWorld(t)
+func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
+	w := newTestEnv(t)
 	w.address = "127.0.0.1:1"
 	shop := newReceiver(t)
 	shop.broken.Store(true)
-	w.applications("shop")
-	sids := w.logouts("shop", 30)
+	w.createApplications("shop")
+	sids := w.queueLogouts("shop", 30)
 	var log strings.Builder
-	o := w.outboxWith(func(d *Deps) {
-		d.Logout = logoutTo(map[directory.ApplicationID]*receiver{"shop": shop})
+	o := w.newOutbox(func(d *Deps) {
+		d.Logout = newLogoutFunc(map[directory.ApplicationID]*receiver{"shop": shop})
 		d.Logger = slog.New(slog.NewTextHandler(&log, nil))
 	})
 	for range 3600 {
-		w.round(o)
+		w.runOutbox(o)
 		w.Advance(time.Second)
 	}
 	// At once (as many as a queue is wide), after 1, 2, 4 … 512 s, and then every ten minutes.
-	if asked := shop.asked.Load(); asked < 12 || asked > 25 {
-		t.Errorf("asked %d times in an hour", asked)
+	if n := shop.requests.Load(); n < 12 || n > 25 {
+		t.Errorf("asked %d times in an hour", n)
 	}
-	if n := counted(t, o.Metrics.messages.WithLabelValues("logout", outcomeFailed)); int64(n) != shop.asked.Load() {
-		t.Errorf("%v failures counted of %d", n, shop.asked.Load())
+	if n := counterValue(t, o.Metrics.messages.WithLabelValues("logout", outcomeFailed)); int64(n) != shop.requests.Load() {
+		t.Errorf("%v failures counted of %d", n, shop.requests.Load())
 	}
 	shop.broken.Store(false)
-	w.Advance(2 * againMax)
+	w.Advance(2 * maxRetryDelay)
 	for range 3 {
-		w.round(o)
+		w.runOutbox(o)
 		w.Advance(time.Second)
 	}
-	if got := shop.got(); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || w.waiting() != 0 {
-		t.Errorf("%d of %d arrived, %d wait", len(got), len(sids), w.waiting())
+	if got := shop.receivedSIDs(); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || w.pendingMessages() != 0 {
+		t.Errorf("%d of %d arrived, %d wait", len(got), len(sids), w.pendingMessages())
 	}
 	if !strings.Contains(log.String(), "application=shop") || !strings.Contains(log.String(), "kind=logout") {
 		t.Errorf("the log says\n%.1000s", log.String())
@@ -316,25 +316,25 @@ func TestOutbox_brokenReceiver(t *testing.T) {
 }
 
 // A mail server that is down loses nothing; nothing personal is in the log.
-func TestOutbox_mailServerDown(t *testing.T) {
-	w := newWorld(t)
-	stop := w.serveMail()
+func TestOutbox_deliversAfterMailServerOutage(t *testing.T) {
+	w := newTestEnv(t)
+	stop := w.startMailServer()
 	stop()
 	var log strings.Builder
-	w.organization("acme", "rosa@acme.example")
-	o := w.outboxWith(func(d *Deps) { d.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
-	w.breakGlass("acme", "rosa@acme.example", "ana@acme.example")
+	w.createOrganization("acme", "rosa@acme.example")
+	o := w.newOutbox(func(d *Deps) { d.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
 	for range 60 {
-		w.round(o)
+		w.runOutbox(o)
 		w.Advance(time.Second)
 	}
-	defer w.serveMail()()
-	w.Advance(2 * againMax)
-	w.round(o)
-	w.round(o)
-	w.mailed("when the server is back", "ana@acme.example", "rosa@acme.example")
-	if w.waiting() != 0 {
-		t.Errorf("%d messages wait", w.waiting())
+	defer w.startMailServer()()
+	w.Advance(2 * maxRetryDelay)
+	w.runOutbox(o)
+	w.runOutbox(o)
+	w.checkRecipients("when the server is back", "ana@acme.example", "rosa@acme.example")
+	if w.pendingMessages() != 0 {
+		t.Errorf("%d messages wait", w.pendingMessages())
 	}
 	if text := log.String(); strings.Contains(text, "@") || strings.Contains(text, "The acme") || !strings.Contains(text, "organization=acme") {
 		t.Errorf("the log says\n%.1000s", text)
@@ -342,37 +342,37 @@ func TestOutbox_mailServerDown(t *testing.T) {
 }
 
 // An address that is refused keeps neither another address nor another message waiting, and is given up after two days.
-func TestOutbox_refusedAddress(t *testing.T) {
-	w := newWorld(t)
+func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
+	w := newTestEnv(t)
 	refused := 0
-	w.sink.Refuse = func(to string) *smtp.SMTPError {
+	w.sink.Reject = func(to string) *smtp.SMTPError {
 		if to != "gone@acme.example" {
 			return nil
 		}
 		refused++
 		return &smtp.SMTPError{Code: 550, Message: "no such person as " + to}
 	}
-	defer w.serveMail()()
-	w.organization("acme", "rosa@acme.example")
+	defer w.startMailServer()()
+	w.createOrganization("acme", "rosa@acme.example")
 	var log strings.Builder
-	o := w.outboxWith(func(d *Deps) { d.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
-	w.breakGlass("acme", "rosa@acme.example", "gone@acme.example")
+	o := w.newOutbox(func(d *Deps) { d.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+	w.setBreakGlass("acme", "rosa@acme.example", "gone@acme.example")
 	for range 47 * 12 {
-		w.round(o)
+		w.runOutbox(o)
 		w.Advance(5 * time.Minute)
 	}
-	if w.waiting() != 1 {
-		t.Errorf("%d messages wait after 47 hours", w.waiting())
+	if w.pendingMessages() != 1 {
+		t.Errorf("%d messages wait after 47 hours", w.pendingMessages())
 	}
 	for range 12 {
-		w.round(o)
+		w.runOutbox(o)
 		w.Advance(5 * time.Minute)
 	}
-	w.mailed("beside a refused address", "rosa@acme.example")
-	if refused != 7 || w.waiting() != 0 { // at once, after 1, 2, 4, 8 and 16 hours more, and at the end
-		t.Errorf("tried %d times, %d messages wait", refused, w.waiting())
+	w.checkRecipients("beside a refused address", "rosa@acme.example")
+	if refused != 7 || w.pendingMessages() != 0 { // at once, after 1, 2, 4, 8 and 16 hours more, and at the end
+		t.Errorf("tried %d times, %d messages wait", refused, w.pendingMessages())
 	}
-	if n := counted(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeGivenUp)); n != 1 {
+	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeGivenUp)); n != 1 {
 		t.Errorf("%v counted as given up", n)
 	}
 	if strings.Contains(log.String(), "@") {
@@ -381,13 +381,13 @@ func TestOutbox_refusedAddress(t *testing.T) {
 }
 
 // A receiver on which the delivery panics is one that fails.
-func TestOutbox_panic(t *testing.T) {
-	w := newWorld(t)
+func TestOutbox_retriesAfterPanic(t *testing.T) {
+	w := newTestEnv(t)
 	w.address = "127.0.0.1:1"
-	w.applications("shop")
-	w.logouts("shop", 1)
+	w.createApplications("shop")
+	w.queueLogouts("shop", 1)
 	broken := true
-	o := w.outboxWith(func(d *Deps) {
+	o := w.newOutbox(func(d *Deps) {
 		d.Logout = func(context.Context, *directory.Message) error {
 			if broken {
 				panic("no")
@@ -395,12 +395,12 @@ func TestOutbox_panic(t *testing.T) {
 			return nil
 		}
 	})
-	w.round(o)
+	w.runOutbox(o)
 	broken = false
 	w.Advance(2 * time.Second)
-	w.round(o)
-	w.round(o)
-	if w.waiting() != 0 {
+	w.runOutbox(o)
+	w.runOutbox(o)
+	if w.pendingMessages() != 0 {
 		t.Error("the message was not delivered after a panic")
 	}
 }

@@ -9,14 +9,14 @@ import (
 )
 
 // Applications hear that a role has ended although nothing else happens in the region, and nothing is written when nothing has ended.
-func TestOverdue(t *testing.T) {
-	w := newWorld(t)
-	defer w.serveMail()()
-	w.organization("acme", "rosa@acme.example")
-	w.Must("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
+func TestExpirySweeper_writesEntryOnlyAfterExpiry(t *testing.T) {
+	w := newTestEnv(t)
+	defer w.startMailServer()()
+	w.createOrganization("acme", "rosa@acme.example")
+	w.MustApply("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "ada", UserNameKey: "ada", Attributes: "{}",
 	}})
-	w.Must("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ada", Role: directory.RoleAdministrator, Expires: stamp(w.Now().Add(time.Hour))}}})
+	w.MustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ada", Role: directory.RoleAdministrator, Expires: toLedgerTime(w.Now().Add(time.Hour))}}})
 	roles := func() (roles []directory.RoleID) {
 		for row := range w.FSM.View().Events(directory.EventPosition{}) {
 			if row.Kind == directory.RoleChanged {
@@ -26,17 +26,17 @@ func TestOverdue(t *testing.T) {
 		return roles
 	}
 	for _, step := range []struct {
-		pass  time.Duration
-		entry bool
-		roles int
+		elapsed time.Duration
+		entry   bool
+		roles   int
 	}{{time.Minute, false, 2}, {time.Hour, true, 3}, {time.Minute, false, 3}} {
-		w.Advance(step.pass)
-		before := w.finishes.Load()
-		if err := (overdue{w.deps()}).run(t.Context()); err != nil {
+		w.Advance(step.elapsed)
+		before := w.ackCommands.Load()
+		if err := (expirySweeper{w.deps()}).run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if wrote := w.finishes.Load() != before; wrote != step.entry || len(roles()) != step.roles {
-			t.Errorf("after another %v: an entry: %t; roles %v", step.pass, wrote, roles())
+		if wrote := w.ackCommands.Load() != before; wrote != step.entry || len(roles()) != step.roles {
+			t.Errorf("after another %v: an entry: %t; roles %v", step.elapsed, wrote, roles())
 		}
 	}
 }

@@ -7,12 +7,12 @@ import (
 )
 
 // A quiet region does what tells nobody, and nothing else; once it is loud, it does all.
-func TestAloud(t *testing.T) {
+func TestSkipIfQuiet(t *testing.T) {
 	var quiet atomic.Bool
 	quiet.Store(true)
 	runs := 0
 	deps := Deps{Quiet: quiet.Load}
-	run := deps.aloud(func(context.Context) error { runs++; return nil })
+	run := deps.skipIfQuiet(func(context.Context) error { runs++; return nil })
 	for range 2 {
 		if err := run(t.Context()); err != nil || runs != 0 {
 			t.Fatalf("a quiet region ran it %d times: %v", runs, err)

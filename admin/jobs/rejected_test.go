@@ -13,20 +13,20 @@ import (
 
 var errBadRequest = directory.Errorf(directory.KindInvalid, "", "answered 400")
 
-// rejecting returns an outbox whose logouts go to a function.
-func (w *world) rejecting(logout func(sid string) error) *outbox {
+// newLogoutOutbox returns an outbox whose logouts go to a function.
+func (w *testEnv) newLogoutOutbox(logout func(sid string) error) *outbox {
 	w.address = "127.0.0.1:1" // never dialed
-	return w.outboxWith(func(d *Deps) {
-		d.Post, d.Logout = nil, func(_ context.Context, m *directory.Message) error { return logout(m.Detail) }
+	return w.newOutbox(func(d *Deps) {
+		d.Mailer, d.Logout = nil, func(_ context.Context, m *directory.Message) error { return logout(m.Detail) }
 	})
 }
 
 func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
-	w := newWorld(t)
-	w.applications("shop")
-	w.logouts("shop", 2)
+	w := newTestEnv(t)
+	w.createApplications("shop")
+	w.queueLogouts("shop", 2)
 	var rejected, delivered atomic.Int64
-	o := w.rejecting(func(sid string) error {
+	o := w.newLogoutOutbox(func(sid string) error {
 		if strings.HasPrefix(sid, "later") {
 			delivered.Add(1)
 			return nil
@@ -34,38 +34,38 @@ func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
 		rejected.Add(1)
 		return errBadRequest
 	})
-	minutes := func(n int) {
+	runForMinutes := func(n int) {
 		for range n {
-			w.round(o)
+			w.runOutbox(o)
 			w.Advance(time.Minute)
 		}
 	}
-	minutes(47 * 60)
-	w.logoutsNamed("shop", "later", 1)
-	minutes(1)
+	runForMinutes(47 * 60)
+	w.queueLogoutsWithPrefix("shop", "later", 1)
+	runForMinutes(1)
 	if delivered.Load() != 1 {
 		t.Error("a later logout was not delivered at once")
 	}
-	minutes(1)
-	if n := rejected.Load() / 2; w.waiting() != 2 || n < 47*5 || n > 47*7 {
-		t.Errorf("%d messages wait, each was tried %d times; want about every ten minutes", w.waiting(), n)
+	runForMinutes(1)
+	if n := rejected.Load() / 2; w.pendingMessages() != 2 || n < 47*5 || n > 47*7 {
+		t.Errorf("%d messages wait, each was tried %d times; want about every ten minutes", w.pendingMessages(), n)
 	}
-	minutes(58)
-	if n := counted(t, o.Metrics.messages.WithLabelValues("logout", outcomeGivenUp)); n != 2 || w.waiting() != 0 {
-		t.Errorf("after two days %v were given up, and %d wait", n, w.waiting())
+	runForMinutes(58)
+	if n := counterValue(t, o.Metrics.messages.WithLabelValues("logout", outcomeGivenUp)); n != 2 || w.pendingMessages() != 0 {
+		t.Errorf("after two days %v were given up, and %d wait", n, w.pendingMessages())
 	}
 }
 
 // Retries of rejected logouts neither come before a new logout nor occupy all workers, even if the application is slow to reject them.
-func TestOutbox_thousandsOfRejectedLogoutsDelayNoOther(t *testing.T) {
+func TestOutbox_rejectedLogoutsDoNotDelayNewOnes(t *testing.T) {
 	const many = 2000
-	w := newWorld(t)
-	w.applications("shop")
-	w.logouts("shop", many)
+	w := newTestEnv(t)
+	w.createApplications("shop")
+	w.queueLogouts("shop", many)
 	var slow atomic.Bool
 	var rejected, delivered atomic.Int64
 	release := make(chan struct{})
-	o := w.rejecting(func(sid string) error {
+	o := w.newLogoutOutbox(func(sid string) error {
 		if strings.HasPrefix(sid, "later") {
 			delivered.Add(1)
 			return nil
@@ -75,7 +75,7 @@ func TestOutbox_thousandsOfRejectedLogoutsDelayNoOther(t *testing.T) {
 		}
 		return errBadRequest
 	})
-	w.round(o)
+	w.runOutbox(o)
 	slow.Store(true)
 	w.Advance(time.Minute)
 	poll := func() {
@@ -84,7 +84,7 @@ func TestOutbox_thousandsOfRejectedLogoutsDelayNoOther(t *testing.T) {
 		}
 	}
 	eventually(t, "a retry is under way", func() bool { poll(); return rejected.Load() > many })
-	w.logoutsNamed("shop", "later", 1)
+	w.queueLogoutsWithPrefix("shop", "later", 1)
 	eventually(t, "the new logout is delivered", func() bool { poll(); return delivered.Load() == 1 })
 	if n := rejected.Load() - many; n != 1 {
 		t.Errorf("%d retries are under way", n)
@@ -98,15 +98,15 @@ func TestOutbox_thousandsOfRejectedLogoutsDelayNoOther(t *testing.T) {
 
 // A new leader does not know which messages were rejected before.
 func TestOutbox_newLeaderDeliversNewLogoutsFirst(t *testing.T) {
-	w := newWorld(t)
-	w.applications("shop")
-	w.logouts("shop", 100)
+	w := newTestEnv(t)
+	w.createApplications("shop")
+	w.queueLogouts("shop", 100)
 	w.Advance(time.Hour)
-	w.logoutsNamed("shop", "later", 1)
+	w.queueLogoutsWithPrefix("shop", "later", 1)
 	delivered := make(chan struct{})
 	done := sync.OnceFunc(func() { close(delivered) })
 	var first atomic.Bool
-	o := w.rejecting(func(sid string) error {
+	o := w.newLogoutOutbox(func(sid string) error {
 		if strings.HasPrefix(sid, "later") {
 			first.Store(true)
 			done()

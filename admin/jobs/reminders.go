@@ -19,14 +19,14 @@ func (r reminders) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("look for expiring secrets: %w", err)
 	}
-	now := stamp(r.Now())
-	var faults []error
+	now := toLedgerTime(r.Now())
+	var errs []error
 	for connection := range view.AllConnections() {
 		due := connection.RemindersDue(now)
 		if !connection.Enabled || due <= connection.Reminded {
 			continue
 		}
-		if !r.Leads() {
+		if !r.IsLeader() {
 			return nil // the new leader goes on
 		}
 		err := r.propose(ctx, connection.Organization, &command.RemindSecret{Connection: connection.ID, Stage: due})
@@ -35,8 +35,8 @@ func (r reminders) run(ctx context.Context) error {
 		case directory.KindUnavailable, directory.KindExpired:
 			return fmt.Errorf("remind of an expiring secret: %w", err)
 		default:
-			faults = append(faults, fmt.Errorf("remind of the secret of connection %s: %w", connection.ID, err))
+			errs = append(errs, fmt.Errorf("remind of the secret of connection %s: %w", connection.ID, err))
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }

@@ -21,9 +21,9 @@ import (
 type Deps struct {
 	Viewer    state.Viewer
 	Proposer  command.Proposer
-	Leads     func() bool  // whether this node leads its region now; must not block
+	IsLeader  func() bool  // whether this node leads its region now; must not block
 	Quiet     func() bool  // whether nothing may leave the region, because it was restored; must not block; nil: never
-	Post      *mail.Sender // nil: no mail is sent
+	Mailer    *mail.Sender // nil: no mail is sent
 	Operators []string     // addresses of the reviewers of connection requests; none: no mail about new requests
 	Region    directory.Region
 	Language  *ui.Language // of the mails
@@ -36,7 +36,7 @@ type Deps struct {
 	Logout func(context.Context, *directory.Message) error
 	// Setup mails a setup link to an address of an organization, see directory.MessageSetup; nil: no mail is sent.
 	Setup func(ctx context.Context, organization directory.OrganizationID, address string) error
-	// Moved notifies the root user's previous address of the change, see directory.MessageRootMoved; nil: no mail is sent.
+	// Moved notifies the root user's previous address of the change, see directory.MessageRootEmailChanged; nil: no mail is sent.
 	Moved func(ctx context.Context, organization directory.OrganizationID, seq uint64) error
 	// Webhooks delivers the event feed to webhooks; nil: disabled.
 	Webhooks Webhooks
@@ -59,34 +59,34 @@ type Scheduler struct {
 
 // job is a task that the leader runs periodically, and at once when it becomes leader or the region's level rises.
 type job struct {
-	name  string
-	every time.Duration // a pause in between, give or take a tenth
-	run   func(context.Context) error
-	wait  func() // waits for work that the runs started, after their context has ended; nil: they start none
+	name     string
+	interval time.Duration // a pause in between, give or take a tenth
+	run      func(context.Context) error
+	wait     func() // waits for work that the runs started, after their context has ended; nil: they start none
 }
 
-// tick is the pause between runs of a job that polls for work.
-const tick = 10 * time.Second
+// jobPollInterval is the pause between runs of a job that polls for work.
+const jobPollInterval = 10 * time.Second
 
 // New makes the scheduler; nothing runs before Run.
 func New(deps Deps) *Scheduler {
 	s := &Scheduler{Deps: deps, poll: time.Second}
-	outbox, failures := newOutbox(deps), failureMails{Deps: deps}
+	outbox, failures := newOutbox(deps), failureNotifier{Deps: deps}
 	for _, row := range []struct {
-		wanted bool
+		enabled bool
 		job
 	}{
-		{true, job{"errands", outboxPause, deps.aloud(outbox.run), outbox.wait}},
-		{deps.Post != nil, job{"failure mails", tick, deps.aloud(failures.run), nil}},
+		{true, job{"errands", outboxPollInterval, deps.skipIfQuiet(outbox.run), outbox.wait}},
+		{deps.Mailer != nil, job{"failure mails", jobPollInterval, deps.skipIfQuiet(failures.run), nil}},
 		{true, job{"secret reminders", time.Hour, reminders{deps}.run, nil}},
-		{true, job{"ends", tick, overdue{deps}.run, nil}},
+		{true, job{"ends", jobPollInterval, expirySweeper{deps}.run, nil}},
 		{deps.Webhooks != nil, webhooksJob(deps)},
 		{deps.Recheck != nil, job{"domain recheck", 10 * time.Minute, deps.Recheck, nil}},
 		{deps.Refresh != nil, job{"provider refresh", 15 * time.Minute, deps.Refresh, nil}},
-		{deps.Backup != nil, job{"backup", time.Minute, deps.aloud(deps.Backup), nil}},
+		{deps.Backup != nil, job{"backup", time.Minute, deps.skipIfQuiet(deps.Backup), nil}},
 		{deps.NewKey != nil, job{"signing keys", time.Minute, signingKeys{deps}.run, nil}},
 	} {
-		if row.wanted {
+		if row.enabled {
 			s.jobs = append(s.jobs, row.job)
 		}
 	}
@@ -96,7 +96,7 @@ func New(deps Deps) *Scheduler {
 // Webhooks sends events to the addresses that want them.
 type Webhooks interface {
 	// Run starts a sender for each webhook that has none. They run while this node leads and ctx lasts.
-	Run(ctx context.Context, leads func() bool) error
+	Run(ctx context.Context, isLeader func() bool) error
 	// Wait waits for the senders that Run started.
 	Wait()
 }
@@ -105,12 +105,12 @@ func webhooksJob(deps Deps) job {
 	if deps.Webhooks == nil {
 		return job{}
 	}
-	run := func(ctx context.Context) error { return deps.Webhooks.Run(ctx, deps.Leads) }
-	return job{"webhooks", time.Second, deps.aloud(run), deps.Webhooks.Wait}
+	run := func(ctx context.Context) error { return deps.Webhooks.Run(ctx, deps.IsLeader) }
+	return job{"webhooks", time.Second, deps.skipIfQuiet(run), deps.Webhooks.Wait}
 }
 
-// aloud skips a job that sends data out of the region while the region is quiet.
-func (d *Deps) aloud(run func(context.Context) error) func(context.Context) error {
+// skipIfQuiet skips a job that sends data out of the region while the region is quiet.
+func (d *Deps) skipIfQuiet(run func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if d.Quiet != nil && d.Quiet() {
 			return nil
@@ -121,38 +121,38 @@ func (d *Deps) aloud(run func(context.Context) error) func(context.Context) erro
 
 // Run runs each job on its own schedule until ctx ends, and waits for running jobs.
 func (s *Scheduler) Run(ctx context.Context) {
-	var work sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, j := range s.jobs {
-		work.Go(func() {
-			s.repeat(ctx, j)
+		wg.Go(func() {
+			s.runLoop(ctx, j)
 			if j.wait != nil {
 				j.wait()
 			}
 		})
 	}
-	work.Wait()
+	wg.Wait()
 }
 
-func (s *Scheduler) repeat(ctx context.Context, j job) {
-	pause := min(j.every, s.poll)
+func (s *Scheduler) runLoop(ctx context.Context, j job) {
+	pause := min(j.interval, s.poll)
 	slept := seal.Jitter(pause)
 	timer := time.NewTimer(slept)
 	defer timer.Stop()
-	var left time.Duration // until the next run; none for a node that begins to lead
-	var met uint64         // the level of the last run
+	var remaining time.Duration // until the next run; none for a node that begins to lead
+	var lastLevel uint64        // the level of the last run
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-timer.C:
 		}
-		left -= slept
-		if !s.Leads() {
-			left = 0
-		} else if level := s.level(ctx); level > 0 && (left <= 0 || level > met) {
-			met = max(met, level)
-			s.once(ctx, j)
-			left = seal.Jitter(j.every) - pause/2 // the nearest poll counts
+		remaining -= slept
+		if !s.IsLeader() {
+			remaining = 0
+		} else if level := s.level(ctx); level > 0 && (remaining <= 0 || level > lastLevel) {
+			lastLevel = max(lastLevel, level)
+			s.runOnce(ctx, j)
+			remaining = seal.Jitter(j.interval) - pause/2 // the nearest poll counts
 		}
 		slept = seal.Jitter(pause)
 		timer.Reset(slept)
@@ -169,20 +169,20 @@ func (s *Scheduler) level(ctx context.Context) uint64 {
 	return view.Level()
 }
 
-// once runs a job. A failed job is retried at its next turn.
-func (s *Scheduler) once(ctx context.Context, j job) {
-	err := guard(ctx, j.run)
-	s.Metrics.ran(j.name, err)
+// runOnce runs a job. A failed job is retried at its next turn.
+func (s *Scheduler) runOnce(ctx context.Context, j job) {
+	err := runWithRecover(ctx, j.run)
+	s.Metrics.recordRun(j.name, err)
 	if err != nil && !errors.Is(err, context.Canceled) {
 		s.Logger.LogAttrs(ctx, slog.LevelWarn, "a job of the leader failed", slog.String("duty", j.name), slog.Any("error", err))
 	}
 }
 
-// guard turns a panic into an error: a broken job must not crash one leader after the other.
-func guard(ctx context.Context, run func(context.Context) error) (err error) {
+// runWithRecover turns a panic into an error: a broken job must not crash one leader after the other.
+func runWithRecover(ctx context.Context, run func(context.Context) error) (err error) {
 	defer func() {
-		if fault := recover(); fault != nil {
-			err = fmt.Errorf("panic of type %T\n%s", fault, debug.Stack()) // its text could quote a person's data
+		if r := recover(); r != nil {
+			err = fmt.Errorf("panic of type %T\n%s", r, debug.Stack()) // its text could quote a person's data
 		}
 	}()
 	return run(ctx)
@@ -197,15 +197,15 @@ func (d *Deps) propose(ctx context.Context, org directory.OrganizationID, p comm
 	return err
 }
 
-func (d *Deps) teller() teller { return teller{d.Region, d.Operators, d.Language} }
+func (d *Deps) composer() composer { return composer{d.Region, d.Operators, d.Language} }
 
-// mail hands one letter to the mail server and counts it; the errors are those of mail.Sender.Send.
-func (d *Deps) mail(ctx context.Context, kind string, l mail.Letter) error {
-	err := d.Post.Send(ctx, l)
-	d.Metrics.mail(kind, outcomeOf(err))
+// sendEmail hands one letter to the mail server and counts it; the errors are those of mail.Sender.Send.
+func (d *Deps) sendEmail(ctx context.Context, kind string, email mail.Message) error {
+	err := d.Mailer.Send(ctx, email)
+	d.Metrics.recordEmail(kind, emailOutcome(err))
 	return err
 }
 
-func instant(t directory.Time) time.Time { return time.UnixMicro(int64(t)).UTC() }
+func fromLedgerTime(t directory.Time) time.Time { return time.UnixMicro(int64(t)).UTC() }
 
-func stamp(t time.Time) directory.Time { return directory.Time(t.UnixMicro()) }
+func toLedgerTime(t time.Time) directory.Time { return directory.Time(t.UnixMicro()) }

@@ -25,12 +25,12 @@ func eventually(t *testing.T, what string, ok func() bool) {
 }
 
 // Jobs run while this node leads, each in its own time: neither one that hangs nor one that panics holds up another.
-func TestScheduler(t *testing.T) {
+func TestScheduler_runsJobsIndependently(t *testing.T) {
 	var leads, hangs atomic.Bool
 	var good atomic.Int64
 	var log strings.Builder
 	c := New(Deps{
-		Viewer: newWorld(t), Leads: leads.Load, Logger: slog.New(slog.NewTextHandler(&log, nil)), Metrics: NewMetrics(prometheus.NewRegistry()),
+		Viewer: newTestEnv(t), IsLeader: leads.Load, Logger: slog.New(slog.NewTextHandler(&log, nil)), Metrics: NewMetrics(prometheus.NewRegistry()),
 	})
 	for _, d := range c.jobs {
 		if d.name != "errands" && d.name != "secret reminders" && d.name != "ends" {
@@ -48,8 +48,8 @@ func TestScheduler(t *testing.T) {
 	go func() { c.Run(ctx); close(done) }()
 	leads.Store(true)
 	eventually(t, "all jobs run", func() bool {
-		return hangs.Load() && good.Load() > 10 && counted(t, c.Metrics.runs.WithLabelValues("panics", "failed")) > 2 &&
-			counted(t, c.Metrics.runs.WithLabelValues("fails", "failed")) > 2
+		return hangs.Load() && good.Load() > 10 && counterValue(t, c.Metrics.runs.WithLabelValues("panics", "failed")) > 2 &&
+			counterValue(t, c.Metrics.runs.WithLabelValues("fails", "failed")) > 2
 	})
 	leads.Store(false)
 	cancel()
@@ -59,14 +59,14 @@ func TestScheduler(t *testing.T) {
 	}
 }
 
-func TestScheduler_followersRest(t *testing.T) {
-	var asked, ran atomic.Int64
-	c := New(Deps{Leads: func() bool { asked.Add(1); return false }, Metrics: NewMetrics(prometheus.NewRegistry())})
+func TestScheduler_followerRunsNoJobs(t *testing.T) {
+	var checks, ran atomic.Int64
+	c := New(Deps{IsLeader: func() bool { checks.Add(1); return false }, Metrics: NewMetrics(prometheus.NewRegistry())})
 	c.jobs = []job{{"good", time.Millisecond, func(context.Context) error { ran.Add(1); return nil }, nil}}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { c.Run(ctx); close(done) }()
-	eventually(t, "the follower was asked", func() bool { return asked.Load() > 5 })
+	eventually(t, "the follower was asked", func() bool { return checks.Load() > 5 })
 	cancel()
 	<-done
 	if ran.Load() != 0 {
@@ -75,21 +75,21 @@ func TestScheduler_followersRest(t *testing.T) {
 }
 
 // A node that begins to lead does everything at once, whatever the pauses, and again when it leads again.
-func TestScheduler_atOnceWithTheLead(t *testing.T) {
+func TestScheduler_newLeaderRunsJobsImmediately(t *testing.T) {
 	var leads atomic.Bool
-	var ran, waited, looks atomic.Int64
-	c := New(Deps{Viewer: newWorld(t), Leads: func() bool { looks.Add(1); return leads.Load() }, Metrics: NewMetrics(prometheus.NewRegistry())})
+	var ran, waited, checks atomic.Int64
+	c := New(Deps{Viewer: newTestEnv(t), IsLeader: func() bool { checks.Add(1); return leads.Load() }, Metrics: NewMetrics(prometheus.NewRegistry())})
 	c.poll = time.Millisecond
 	c.jobs = []job{{"rare", 24 * time.Hour, func(context.Context) error { ran.Add(1); return nil }, func() { waited.Add(1) }}}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { c.Run(ctx); close(done) }()
-	for turn := range int64(2) {
+	for term := range int64(2) {
 		leads.Store(true)
-		eventually(t, "the job runs", func() bool { return ran.Load() == turn+1 })
+		eventually(t, "the job runs", func() bool { return ran.Load() == term+1 })
 		leads.Store(false)
-		before := looks.Load()
-		eventually(t, "the node sees that it does not lead", func() bool { return looks.Load() > before+1 })
+		before := checks.Load()
+		eventually(t, "the node sees that it does not lead", func() bool { return checks.Load() > before+1 })
 	}
 	cancel()
 	<-done

@@ -20,29 +20,29 @@ func (k signingKeys) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("look for signing keys: %w", err)
 	}
-	var faults []error
+	var errs []error
 	for _, use := range directory.KeyUses() {
-		newest, due := keyDue(view.SigningKeys(use), k.Now())
+		newest, due := rotationDue(view.SigningKeys(use), k.Now())
 		if !due || view.Level() < command.KeyUseLevel(use) { // members of an older release could not apply it
 			continue
 		}
-		if err := k.add(ctx, use, newest); err != nil {
-			faults = append(faults, fmt.Errorf("make a signing key for %s: %w", use, err))
+		if err := k.createKey(ctx, use, newest); err != nil {
+			errs = append(errs, fmt.Errorf("make a signing key for %s: %w", use, err))
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-// keyDue reports whether a new key is due, and returns the id of the newest. Keys are sorted oldest first.
-func keyDue(keys []*directory.SigningKey, now time.Time) (newest string, due bool) {
+// rotationDue reports whether a new key is due, and returns the id of the newest. Keys are sorted oldest first.
+func rotationDue(keys []*directory.SigningKey, now time.Time) (newest string, due bool) {
 	if len(keys) == 0 {
 		return "", true
 	}
 	last := keys[len(keys)-1]
-	return last.ID, stamp(now) >= last.Created+last.Use.Life()
+	return last.ID, toLedgerTime(now) >= last.Created+last.Use.RotationInterval()
 }
 
-func (k signingKeys) add(ctx context.Context, use directory.KeyUse, newest string) error {
+func (k signingKeys) createKey(ctx context.Context, use directory.KeyUse, newest string) error {
 	key, err := k.NewKey(use, newest)
 	if err != nil {
 		return err

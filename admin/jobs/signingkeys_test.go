@@ -12,27 +12,27 @@ import (
 	"domicile/internal/seal"
 )
 
-// newKeys returns the job with a maker that counts what it made.
-func (w *world) newKeys(made *int) signingKeys {
+// newSigningKeysJob returns the job with a maker that counts what it made.
+func (w *testEnv) newSigningKeysJob(created *int) signingKeys {
 	w.Helper()
 	w.address = "127.0.0.1:1"
 	deps := w.deps()
 	deps.NewKey = func(use directory.KeyUse, expect string) (*command.PutSigningKey, error) {
-		*made++
+		*created++
 		return &command.PutSigningKey{
-			ID: fmt.Sprintf("%s-%d", use, *made), Use: use, Expect: expect, Private: seal.Sealed("sealed"), Public: "{}",
+			ID: fmt.Sprintf("%s-%d", use, *created), Use: use, Expect: expect, Private: seal.Sealed("sealed"), Public: "{}",
 		}, nil
 	}
 	return signingKeys{deps}
 }
 
-func (w *world) keyCount(use directory.KeyUse) int { return len(w.FSM.View().SigningKeys(use)) }
+func (w *testEnv) keyCount(use directory.KeyUse) int { return len(w.FSM.View().SigningKeys(use)) }
 
 // Each use has a key at once, and another one whenever the newest is old.
-func TestSigningKeys(t *testing.T) {
-	w := newWorld(t)
-	made := 0
-	k := w.newKeys(&made)
+func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
+	w := newTestEnv(t)
+	created := 0
+	k := w.newSigningKeysJob(&created)
 	for range 61 { // days
 		for range 3 {
 			if err := k.run(t.Context()); err != nil {
@@ -48,21 +48,21 @@ func TestSigningKeys(t *testing.T) {
 			t.Errorf("%d keys for %s after 61 days, want %d", n, use, want)
 		}
 	}
-	if made != 10 {
-		t.Errorf("%d keys made", made)
+	if created != 10 {
+		t.Errorf("%d keys made", created)
 	}
 }
 
 // Where another leader was first its key is the one, and nothing failed.
-func TestSigningKeys_lostRace(t *testing.T) {
-	w := newWorld(t)
-	made := 0
-	k := w.newKeys(&made)
+func TestSigningKeys_keepsKeyOfOtherLeader(t *testing.T) {
+	w := newTestEnv(t)
+	created := 0
+	k := w.newSigningKeysJob(&created)
 	inner, raced := k.NewKey, false
 	k.NewKey = func(use directory.KeyUse, expect string) (*command.PutSigningKey, error) {
 		if !raced {
 			raced = true
-			w.Must("", &command.PutSigningKey{ID: "theirs", Use: use, Private: seal.Sealed("sealed"), Public: "{}"})
+			w.MustApply("", &command.PutSigningKey{ID: "theirs", Use: use, Private: seal.Sealed("sealed"), Public: "{}"})
 		}
 		return inner(use, expect)
 	}
@@ -75,10 +75,10 @@ func TestSigningKeys_lostRace(t *testing.T) {
 }
 
 // A failure for one use does not delay the other, and is reported.
-func TestSigningKeys_failure(t *testing.T) {
-	w := newWorld(t)
-	made := 0
-	k := w.newKeys(&made)
+func TestSigningKeys_continuesAfterFailure(t *testing.T) {
+	w := newTestEnv(t)
+	created := 0
+	k := w.newSigningKeysJob(&created)
 	inner, broken := k.NewKey, errors.New("no randomness")
 	k.NewKey = func(use directory.KeyUse, expect string) (*command.PutSigningKey, error) {
 		if use == directory.KeyIDToken {
@@ -92,32 +92,32 @@ func TestSigningKeys_failure(t *testing.T) {
 }
 
 // A region with members of an older release has no keys yet.
-func TestSigningKeys_olderMembers(t *testing.T) {
-	w := newWorld(t)
-	w.found(1)
-	made := 0
-	k := w.newKeys(&made)
-	if err := k.run(t.Context()); err != nil || made != 0 {
-		t.Errorf("%d keys made, error %v", made, err)
+func TestSigningKeys_waitForRequiredLevel(t *testing.T) {
+	w := newTestEnv(t)
+	w.resetLedger(1)
+	created := 0
+	k := w.newSigningKeysJob(&created)
+	if err := k.run(t.Context()); err != nil || created != 0 {
+		t.Errorf("%d keys made, error %v", created, err)
 	}
-	w.Must("", &command.RaiseLevel{Level: command.SeventhLevel})
-	if err := k.run(t.Context()); err != nil || made != 3 || w.keyCount(directory.KeyIDTokenRSA) != 0 {
-		t.Errorf("beside v0.8: %d keys made, error %v", made, err)
+	w.MustApply("", &command.RaiseLevel{Level: command.SeventhLevel})
+	if err := k.run(t.Context()); err != nil || created != 3 || w.keyCount(directory.KeyIDTokenRSA) != 0 {
+		t.Errorf("beside v0.8: %d keys made, error %v", created, err)
 	}
 }
 
 // A new region has its keys as soon as it may, and not at the next turn.
-func TestSigningKeys_levelRises(t *testing.T) {
-	w := newWorld(t)
-	w.found(1)
-	made := 0
-	c := New(w.newKeys(&made).Deps)
+func TestSigningKeys_areCreatedWhenLevelRises(t *testing.T) {
+	w := newTestEnv(t)
+	w.resetLedger(1)
+	created := 0
+	c := New(w.newSigningKeysJob(&created).Deps)
 	c.poll = time.Millisecond
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { c.Run(ctx); close(done) }()
-	eventually(t, "the leader has looked", func() bool { return counted(t, c.Metrics.runs.WithLabelValues("signing keys", "ok")) > 0 })
-	w.Must("", &command.RaiseLevel{Level: command.MaxLevel})
+	eventually(t, "the leader has looked", func() bool { return counterValue(t, c.Metrics.runs.WithLabelValues("signing keys", "ok")) > 0 })
+	w.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	eventually(t, "there are keys", func() bool { return w.keyCount(directory.KeyIDToken) == 1 })
 	stop()
 	<-done

@@ -8,6 +8,6 @@ import (
 
 func TestTexts_areTranslated(t *testing.T) {
 	for _, file := range []string{"notices.go", "messages.go", "failures_text.go"} {
-		uitest.Translated(t, file)
+		uitest.CheckTranslated(t, file)
 	}
 }

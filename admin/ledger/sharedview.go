@@ -7,12 +7,12 @@ import (
 	"domicile/fsm/state"
 )
 
-type readingKey struct{}
+type sharedViewKey struct{}
 
 // WithSharedView returns a context for work that runs several operations and writes nothing, as a page does. They share one confirmed view, so they
 // ask the leader once and show the same moment.
 func WithSharedView(ctx context.Context) context.Context {
-	return context.WithValue(ctx, readingKey{}, new(atomic.Pointer[state.View]))
+	return context.WithValue(ctx, sharedViewKey{}, new(atomic.Pointer[state.View]))
 }
 
 // Viewer is a state.Viewer that heeds WithSharedView.
@@ -20,8 +20,8 @@ type Viewer struct{ state.Viewer }
 
 // View implements state.Viewer.
 func (v Viewer) View(ctx context.Context, fresh state.Freshness) (*state.View, error) {
-	shared, reading := ctx.Value(readingKey{}).(*atomic.Pointer[state.View])
-	if !reading || !fresh.IsConfirmed() {
+	shared, ok := ctx.Value(sharedViewKey{}).(*atomic.Pointer[state.View])
+	if !ok || !fresh.IsConfirmed() {
 		return v.Viewer.View(ctx, fresh)
 	}
 	if view := shared.Load(); view != nil {

@@ -20,11 +20,11 @@ func TestWithSharedView(t *testing.T) {
 		return view.OrganizationCount()
 	}
 	page := ledger.WithSharedView(t.Context())
-	l.Cut(true)
+	l.SetUnavailable(true)
 	failed := organizations(page)
-	l.Cut(false)
+	l.SetUnavailable(false)
 	first := organizations(page)
-	l.Must("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})
+	l.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})
 	if got := [...]int{failed, first, organizations(page), organizations(t.Context())}; got != [...]int{-1, 0, 0, 1} {
 		t.Errorf("cut off, at first, later in the same page, and outside of it: %v", got)
 	}

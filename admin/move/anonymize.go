@@ -22,7 +22,7 @@ func anonymize(fork *state.State, o *state.Organization) {
 		},
 	})
 	for deleted := range o.DeletedUsers() {
-		fork.ForgetGrants(o, deleted.User.Number)
+		fork.EraseGrants(o, deleted.User.Number)
 	}
 	users, groups := schema.User(), schema.Group()
 	for _, old := range slices.Collect(o.AllUsers()) {
@@ -31,14 +31,14 @@ func anonymize(fork *state.State, o *state.Organization) {
 			ID: old.ID, Number: old.Number, Source: old.Source, Active: old.Active, Created: old.Created, Modified: old.Modified, Version: old.Version,
 			UserName: address, UserNameKey: address, DisplayName: name, Emails: []string{address},
 		}
-		user.Keep(string(schema.Encode(users, schema.Object{
+		user.SetDocument(string(schema.Encode(users, schema.Object{
 			"userName": address, "displayName": name, "active": old.Active, "emails": []any{schema.Object{"value": address, "primary": true}},
 		})))
 		o.PutUser(old, user)
 	}
 	renamed := make(map[string]string)
 	for _, old := range slices.Collect(o.AllGroups()) {
-		name := withoutAddress(old.DisplayName, fmt.Sprint("Group ", old.Number))
+		name := redactIfEmail(old.DisplayName, fmt.Sprint("Group ", old.Number))
 		renamed[old.DisplayNameKey] = directory.Fold(name)
 		o.PutGroup(old, &directory.Group{
 			ID: old.ID, Number: old.Number, Source: old.Source, Former: old.Former, Created: old.Created, Modified: old.Modified, Version: old.Version,
@@ -48,11 +48,11 @@ func anonymize(fork *state.State, o *state.Organization) {
 	rules := *o.Rules().Settings()
 	rules.Auto.Filter = slices.Clone(rules.Auto.Filter)
 	for i, name := range rules.Auto.Filter {
-		rules.Auto.Filter[i] = withoutAddress(name, cmp.Or(renamed[name], fmt.Sprint("filter ", i+1)))
+		rules.Auto.Filter[i] = redactIfEmail(name, cmp.Or(renamed[name], fmt.Sprint("filter ", i+1)))
 	}
 	o.ResetAccess(&rules)
-	for i, old := range slices.Collect(o.KeptTeamsFromName("")) {
-		name := withoutAddress(old.Name, fmt.Sprint("Team ", i+1))
+	for i, old := range slices.Collect(o.StoredTeamsFromName("")) {
+		name := redactIfEmail(old.Name, fmt.Sprint("Team ", i+1))
 		o.PutTeam(&directory.Team{
 			ID: old.ID, Created: old.Created, Modified: old.Modified, Version: old.Version,
 			TeamFields: directory.TeamFields{Name: name}, NameKey: directory.Fold(name),
@@ -60,10 +60,10 @@ func anonymize(fork *state.State, o *state.Organization) {
 	}
 }
 
-// withoutAddress keeps the name of a group or team, by which rules and people find it, unless it is that of a mailing list.
-func withoutAddress(name, instead string) string {
+// redactIfEmail keeps the name of a group or team, by which rules and people find it, unless it is that of a mailing list.
+func redactIfEmail(name, replacement string) string {
 	if strings.Contains(name, "@") {
-		return instead
+		return replacement
 	}
 	return name
 }

@@ -13,68 +13,68 @@ import (
 	"domicile/internal/api"
 )
 
-// cargo is an organization in transit.
-type cargo struct {
+// outgoingArchive is an organization in transit.
+type outgoingArchive struct {
 	view  *state.View
 	o     *state.Organization
 	scope state.Scope
 	index index
 }
 
-// archive writes to the audit logs before any byte leaves. The archive of a frozen organization is final.
-func (s *Service) archive(ctx context.Context, at api.At, in api.ArchiveOrder) (api.Download, error) {
-	_, _, move, err := s.find(ctx, at)
+// createArchive writes to the audit logs before any byte leaves. The archive of a frozen organization is final.
+func (s *Service) createArchive(ctx context.Context, call api.Call, in api.ArchiveOrder) (api.Download, error) {
+	_, _, move, err := s.findMove(ctx, call)
 	if err != nil {
 		return api.Download{}, err
 	}
 	note := &command.NoteArchive{For: move.Other, Copy: in.CopyFor != nil}
 	if note.Copy {
-		if note.For, err = s.clusterOf(*in.CopyFor); err != nil {
+		if note.For, err = s.parseDestination(*in.CopyFor); err != nil {
 			return api.Download{}, err
 		}
 	}
-	if _, err := s.Propose(ctx, at, note); err != nil {
+	if _, err := s.Propose(ctx, call, note); err != nil {
 		return api.Download{}, err
 	}
-	c, err := s.load(ctx, at, note)
+	c, err := s.prepareArchive(ctx, call, note)
 	if err != nil {
 		return api.Download{}, err
 	}
-	send, err := s.sender(at.Organization, c.index.From.Key, &note.For)
+	send, err := s.newSender(call.Organization, c.index.From.Key, &note.For)
 	return api.Download{Name: c.o.Record().Slug + ".archive", Write: func(_ context.Context, to io.WriteCloser) error {
 		return c.write(json.NewEncoder(to), send, in.Have)
 	}}, err
 }
 
-// load prepares an organization for another cluster, in a copy of the ledger.
-func (s *Service) load(ctx context.Context, at api.At, note *command.NoteArchive) (*cargo, error) {
+// prepareArchive prepares an organization for another cluster, in a copy of the ledger.
+func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *command.NoteArchive) (*outgoingArchive, error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, err
 	}
-	live, err := ledger.FindOrganization(view, at)
+	live, err := ledger.FindOrganization(view, call)
 	if err != nil {
 		return nil, err
 	}
-	fork, o := view.Draft(live)
-	c := &cargo{o: o, index: index{From: destinationOf(s.here()), Made: s.Now().UTC(), Level: view.Level(), Copy: note.Copy}}
+	fork, o := view.ForkOrganization(live)
+	c := &outgoingArchive{o: o, index: index{From: toAPIDestination(s.localCluster()), Created: s.Now().UTC(), Level: view.Level(), Copy: note.Copy}}
 	c.index.OfCopy = live.IsTestCopy()
 	if note.Copy {
 		anonymize(fork, o)
 	} else {
 		move, to := view.Move(o.Record().ID), &note.For.Region
-		if move.Consent() != nil || move.Other != note.For {
+		if move.CheckConsent() != nil || move.Other != note.For {
 			return nil, conflict("the move was cancelled")
 		}
 		if view.QuietSince() != 0 {
 			return nil, errQuiet
 		}
 		if move.State == directory.MoveFrozen { // its data does not change, however often it is written
-			c.index.Made = move.Modified.UTC()
+			c.index.Created = move.Modified.UTC()
 		}
-		c.scope, c.index.Frozen, c.index.Tasks = scopeOf(&s.Region, to), move.Frozen, tasks(view, live, &s.Region, to)
-		handOverWebhooks(fork, o, to.ID != s.Region.ID)
-		if c.index.Secrets, err = s.secrets(view, live); err != nil {
+		c.scope, c.index.Frozen, c.index.Tasks = archiveScope(&s.Region, to), move.Frozen, manualTasks(view, live, &s.Region, to)
+		prepareWebhooks(fork, o, to.ID != s.Region.ID)
+		if c.index.Secrets, err = s.decryptSecrets(view, live); err != nil {
 			return nil, err
 		}
 	}
@@ -85,45 +85,45 @@ func (s *Service) load(ctx context.Context, at api.At, note *command.NoteArchive
 	return c, err
 }
 
-// scopeOf returns what keeps working after a move.
-func scopeOf(from, to *directory.Region) state.Scope {
+// archiveScope returns what keeps working after a move.
+func archiveScope(from, to *directory.Region) state.Scope {
 	switch {
 	case from.ID != to.ID:
 		return state.WithRecords
 	case hostOf(from.LoginURL) != hostOf(to.LoginURL):
 		return state.WithRecords | state.WithTokens
 	}
-	return state.Whole
+	return state.FullScope
 }
 
-// Behind is a position in no feed, so a webhook at this position tells its receiver to read a snapshot.
-var Behind = directory.EventPosition{Ordinal: 1}
+// StaleCursor is a position in no feed, so a webhook at this position tells its receiver to read a snapshot.
+var StaleCursor = directory.EventPosition{Ordinal: 1}
 
-// handOverWebhooks marks the webhooks that have missed no event. In another region they are paused: their receivers may be in this one.
-func handOverWebhooks(fork *state.State, o *state.Organization, pause bool) {
+// prepareWebhooks marks the webhooks that have missed no event. In another region they are paused: their receivers may be in this one.
+func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 	for _, webhook := range slices.Collect(fork.WebhooksOf(o.Record().ID)) {
 		next := *webhook
 		next.Paused = next.Paused || pause
 		if next.Cursor = (directory.EventPosition{}); webhook.WantsLogs() || webhook.Cursor.Before(o.EventsBefore(0)) {
-			next.Cursor = Behind
+			next.Cursor = StaleCursor
 		}
 		state.Webhooks.Put(fork, &next)
 	}
 }
 
-func (s *Service) secrets(view *state.View, o *state.Organization) (all []secret, err error) {
-	for _, kept := range view.Secrets(o.Record().ID) {
-		text, err := s.Keyring.Open(kept.Row.In(s.Identity.Region, s.Identity.Cluster, o.Record().ID), *kept.Sealed)
+func (s *Service) decryptSecrets(view *state.View, o *state.Organization) (all []secret, err error) {
+	for _, stored := range view.Secrets(o.Record().ID) {
+		text, err := s.Keyring.Open(stored.Row.SealContext(s.Identity.Region, s.Identity.Cluster, o.Record().ID), *stored.Sealed)
 		if err != nil {
-			return nil, conflict("the secret of %s does not open with the key ring; replace it first", kept.Row.ID)
+			return nil, conflict("the secret of %s does not open with the key ring; replace it first", stored.Row.ID)
 		}
-		all = append(all, secret{Row: kept.Row.ID, Field: kept.Row.Field, Sealed: *kept.Sealed, Text: text.Reveal()})
+		all = append(all, secret{Row: stored.Row.ID, Field: stored.Row.Field, Sealed: *stored.Sealed, Text: text.Reveal()})
 	}
 	return all, nil
 }
 
 // write sends the parts that the other cluster does not have, and the index.
-func (c *cargo) write(lines *json.Encoder, send sender, have []string) error {
+func (c *outgoingArchive) write(lines *json.Encoder, send sender, have []string) error {
 	slices.Sort(have)
 	_, err := Parts(c.view, c.o, c.scope, func(id directory.PartID, content []byte) error {
 		c.index.Parts = append(c.index.Parts, id[:]...)

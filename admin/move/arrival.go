@@ -12,39 +12,39 @@ import (
 	"domicile/internal/seal"
 )
 
-func (s *Service) addPart(ctx context.Context, at api.At, in api.Envelope) (api.None, error) {
+func (s *Service) addPart(ctx context.Context, call api.Call, in api.Envelope) (api.None, error) {
 	content, err := s.open(&in, api.EnvelopePart)
 	if err == nil {
-		at.Organization = in.Organization
-		_, err = s.Propose(ctx, at, &command.StagePart{ID: directory.PartIDOf(content), Content: string(content)})
+		call.Organization = in.Organization
+		_, err = s.Propose(ctx, call, &command.StagePart{ID: directory.PartIDOf(content), Content: string(content)})
 	}
 	return api.None{}, err
 }
 
-func (s *Service) listParts(ctx context.Context, at api.At, _ api.None) (list api.ArchiveParts, err error) {
+func (s *Service) listParts(ctx context.Context, call api.Call, _ api.None) (list api.ArchiveParts, err error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return list, err
 	}
-	for part := range view.PartsOf(directory.OrganizationID(at.ID)) {
+	for part := range view.PartsOf(directory.OrganizationID(call.ID)) {
 		list.Parts = append(list.Parts, encoding.EncodeToString(part.ID[:]))
 	}
 	return list, nil
 }
 
-func (s *Service) deleteParts(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	at.Organization = at.ID
-	_, err := s.Propose(ctx, at, &command.DropParts{})
+func (s *Service) deleteParts(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	call.Organization = call.ID
+	_, err := s.Propose(ctx, call, &command.DropParts{})
 	return api.None{}, err
 }
 
-func (s *Service) arrive(ctx context.Context, at api.At, in api.Import) (api.Arrival, error) {
+func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Import) (api.Arrival, error) {
 	var x index
 	if err := s.openJSON(&in.Index, api.EnvelopeIndex, &x); err != nil {
 		return api.Arrival{}, err
 	}
 	id := directory.OrganizationID(in.Index.Organization)
-	p, err := s.payload(id, &x, in.Slug)
+	p, err := s.newArriveCommand(id, &x, in.Slug)
 	if err != nil {
 		return api.Arrival{}, err
 	}
@@ -54,33 +54,33 @@ func (s *Service) arrive(ctx context.Context, at api.At, in api.Import) (api.Arr
 	}
 	o, _ := view.Organization(id)
 	if move := view.Move(id); move.State != directory.MoveArrived || move.Other.ID != p.From.ID || move.Frozen != x.Frozen {
-		if err := s.current(view, id, &x); err != nil {
+		if err := s.checkImportable(view, id, &x); err != nil {
 			return api.Arrival{}, err
 		}
-		c := command.Command{Organization: id, Actor: at.Actor, Payload: p}
-		if o, err = s.try(view, c); err == nil && (x.Copy || x.Frozen != 0) {
-			_, err = s.Put(ctx, c)
+		c := command.Command{Organization: id, Actor: call.Actor, Payload: p}
+		if o, err = s.previewImport(view, c); err == nil && (x.Copy || x.Frozen != 0) {
+			_, err = s.ProposeCommand(ctx, c)
 		}
 		if err != nil {
 			return api.Arrival{}, err
 		}
 	}
-	done := api.Arrival{Outcome: "checked", ID: string(id), Slug: o.Record().Slug, Users: collections.Count(o.AllUsers()), Tasks: x.Tasks}
+	result := api.Arrival{Outcome: "checked", ID: string(id), Slug: o.Record().Slug, Users: collections.Count(o.AllUsers()), Tasks: x.Tasks}
 	switch {
 	case x.Copy:
-		done.Outcome = "copied"
+		result.Outcome = "copied"
 	case x.Frozen != 0:
-		done.Outcome = "moved"
-		done.Receipt, err = s.receiptFor(&in.Index, p, done.Slug)
+		result.Outcome = "moved"
+		result.Receipt, err = s.newReceipt(&in.Index, p, result.Slug)
 	}
-	return done, err
+	return result, err
 }
 
-// payload makes the command of an index, with its secrets sealed for this cluster.
-func (s *Service) payload(id directory.OrganizationID, x *index, slug string) (*command.Arrive, error) {
-	from, err := s.clusterOf(x.From)
+// newArriveCommand makes the command of an index, with its secrets sealed for this cluster.
+func (s *Service) newArriveCommand(id directory.OrganizationID, x *index, slug string) (*command.Arrive, error) {
+	from, err := s.parseDestination(x.From)
 	if err != nil || len(x.Parts)%len(directory.PartID{}) != 0 {
-		return nil, damaged()
+		return nil, damagedFileError()
 	}
 	p := &command.Arrive{Why: directory.ArrivalMoved, From: from, Frozen: x.Frozen, Slug: slug}
 	if x.Copy {
@@ -90,49 +90,49 @@ func (s *Service) payload(id directory.OrganizationID, x *index, slug string) (*
 		p.Parts = append(p.Parts, directory.PartID(part))
 	}
 	for _, old := range x.Secrets {
-		place := directory.SecretRow{ID: old.Row, Field: old.Field}.In(s.Identity.Region, s.Identity.Cluster, id)
-		sealed, err := s.Keyring.Seal(place, seal.NewSecret(old.Text))
+		location := directory.SecretRow{ID: old.Row, Field: old.Field}.SealContext(s.Identity.Region, s.Identity.Cluster, id)
+		sealed, err := s.Keyring.Seal(location, seal.NewSecret(old.Text))
 		if err != nil {
-			return nil, damaged()
+			return nil, damagedFileError()
 		}
 		p.Secrets = append(p.Secrets, directory.Resealed{Old: old.Sealed, New: sealed})
 	}
 	return p, nil
 }
 
-const startOver = "to start over, unfreeze it in the old cluster and move it again"
+const startOverHint = "to start over, unfreeze it in the old cluster and move it again"
 
-// current refuses an archive that this cluster cannot read yet, or that would bring back what was erased or revoked since.
-func (s *Service) current(view *state.View, id directory.OrganizationID, x *index) error {
-	made := directory.Time(x.Made.UnixMicro())
-	o, there := view.Organization(id)
+// checkImportable refuses an archive that this cluster cannot read yet, or that would bring back what was erased or revoked since.
+func (s *Service) checkImportable(view *state.View, id directory.OrganizationID, x *index) error {
+	created := directory.Time(x.Created.UnixMicro())
+	o, exists := view.Organization(id)
 	switch move, tombstone := view.Move(id), view.Tombstone(id); {
 	case x.Level > view.Level():
 		return conflict("the archive is from a newer release; upgrade this cluster first")
-	case there:
+	case exists:
 		return conflict("the organization exists here, as %s; if that is a test copy, delete it first", o.Record().Slug)
-	case x.Copy && tombstone.Arrived != 0 && made <= tombstone.Deleted: // The copy would replace what a restore of the original needs.
+	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted: // The copy would replace what a restore of the original needs.
 		return conflict("the organization itself was deleted here after this copy was made; make a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
 		return conflict("the organization itself was deleted here, and its test copy would prevent restoring it; use another cluster")
 	case x.Copy:
 	case view.QuietSince() != 0:
 		return errQuiet
-	case made+directory.ArchiveLife < directory.Time(s.Now().UnixMicro()):
-		return conflict("the archive's data is more than a week old; " + startOver)
-	case move.State == directory.MoveLeft && made <= move.Modified:
-		return conflict("the organization has left this cluster for %s, with newer data than the archive's", nameOf(&move.Other))
-	case made <= tombstone.Deleted, x.Frozen != 0 && made <= tombstone.Discarded:
-		return conflict("the organization was deleted here, or its move discarded, after the archive's last change; " + startOver)
+	case created+directory.ArchiveTTL < directory.Time(s.Now().UnixMicro()):
+		return conflict("the archive's data is more than a week old; " + startOverHint)
+	case move.State == directory.MoveLeft && created <= move.Modified:
+		return conflict("the organization has left this cluster for %s, with newer data than the archive's", clusterName(&move.Other))
+	case created <= tombstone.Deleted, x.Frozen != 0 && created <= tombstone.Discarded:
+		return conflict("the organization was deleted here, or its move discarded, after the archive's last change; " + startOverHint)
 	}
 	return nil
 }
 
-// try returns an organization as it would arrive. Anybody can encrypt for a cluster, so only archives that pass this check enter the log.
-func (s *Service) try(view *state.View, c command.Command) (*state.Organization, error) {
+// previewImport returns an organization as it would arrive. Anybody can encrypt for a cluster, so only archives that pass this check enter the log.
+func (s *Service) previewImport(view *state.View, c command.Command) (*state.Organization, error) {
 	result, after := s.Try(view, c)
 	if err := result.Err(); err != nil {
-		return nil, explainClash(view, c, err)
+		return nil, explainIDConflict(view, c, err)
 	}
 	o, _ := after.Organization(c.Organization)
 	if err := after.CheckOrganization(o); err != nil {
@@ -141,8 +141,8 @@ func (s *Service) try(view *state.View, c command.Command) (*state.Organization,
 	return o, directory.ValidateSlug(o.Record().Slug)
 }
 
-func (s *Service) receiptFor(index *api.Envelope, p *command.Arrive, slug string) (*api.Envelope, error) {
-	send, err := s.sender(index.Organization, index.ToKey, &p.From)
+func (s *Service) newReceipt(index *api.Envelope, p *command.Arrive, slug string) (*api.Envelope, error) {
+	send, err := s.newSender(index.Organization, index.ToKey, &p.From)
 	if err != nil {
 		return nil, err
 	}

@@ -10,12 +10,12 @@ import (
 	"domicile/fsm/state"
 )
 
-// maxClashes is the number of conflicting ids that an error lists.
-const maxClashes = 20
+// maxListedConflicts is the number of conflicting ids that an error lists.
+const maxListedConflicts = 20
 
-// explainClash replaces the ledger's refusal of an arrival if people were imported with the same id in both clusters. The ledger reports
+// explainIDConflict replaces the ledger's refusal of an arrival if people were imported with the same id in both clusters. The ledger reports
 // that as a conflict of clients or credentials, and its texts cannot change.
-func explainClash(view *state.View, c command.Command, refusal error) error {
+func explainIDConflict(view *state.View, c command.Command, refusal error) error {
 	p, ok := c.Payload.(*command.Arrive)
 	if !ok || directory.KindOf(refusal) != directory.KindConflict {
 		return refusal
@@ -30,17 +30,17 @@ func explainClash(view *state.View, c command.Command, refusal error) error {
 	if err != nil {
 		return refusal
 	}
-	var clashes []string
+	var conflicts []string
 	for imported := range a.AllImported() {
 		if other, ok := view.ImportedInto(imported.ID); ok && other.Record().ID != c.Organization {
-			clashes = append(clashes, fmt.Sprintf("%s (in %s)", imported.ID, other.Record().Slug))
+			conflicts = append(conflicts, fmt.Sprintf("%s (in %s)", imported.ID, other.Record().Slug))
 		}
 	}
-	if len(clashes) == 0 {
+	if len(conflicts) == 0 {
 		return refusal
 	}
-	list := strings.Join(clashes[:min(len(clashes), maxClashes)], ", ")
-	if more := len(clashes) - maxClashes; more > 0 {
+	list := strings.Join(conflicts[:min(len(conflicts), maxListedConflicts)], ", ")
+	if more := len(conflicts) - maxListedConflicts; more > 0 {
 		list += fmt.Sprintf(" and %d more", more)
 	}
 	return conflict("people were imported with the same id into an organization of this cluster, and an id must be unique here: %s. "+

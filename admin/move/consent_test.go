@@ -16,7 +16,7 @@ func TestConsent_existingKeysCountIfAnOwnerCreatedThem(t *testing.T) {
 		us, eu := newCluster(t, "us", "one"), newCluster(t, "eu", "two")
 		us.log = fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.NinthLevel)
 		us.Proposer, us.Viewer, us.Ledger.Try = us.log, us.log, us.Try
-		us.log.Must(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
+		us.log.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
 		for i, key := range [][2]string{{"a", "user:ann"}, {"b", "key:a"}, {"c", "operator"}, {"d", "key:c"}, {"e", "key:revoked"}} {
 			must(us.log.Propose(t.Context(), command.Command{Organization: acme, Actor: key[1], Payload: &command.CreateKey{
 				ID: directory.KeyID(key[0]), Hash: directory.Hash{byte(i + 1)}, KeyFields: directory.KeyFields{
@@ -24,14 +24,14 @@ func TestConsent_existingKeysCountIfAnOwnerCreatedThem(t *testing.T) {
 				},
 			}}))
 		}
-		us.log.Must("", &command.RaiseLevel{Level: level})
-		must(us.request(t.Context(), operator, destinationOf(eu.here())))
+		us.log.MustApply("", &command.RaiseLevel{Level: level})
+		must(us.request(t.Context(), operator, toAPIDestination(eu.localCluster())))
 		consent := func(key string) (api.MoveStatus, error) {
 			caller := api.Caller{Actor: "key:" + key, Authority: api.Owner, Rights: []string{"organizations:write"}}
-			return us.consent(t.Context(), api.At{Caller: caller, Organization: acme}, api.MoveConsent{Region: "eu"})
+			return us.consent(t.Context(), api.Call{Caller: caller, Organization: acme}, api.MoveConsent{Region: "eu"})
 		}
 		for _, key := range []string{"c", "d", "e"} {
-			refused(t, "a key that an owner created")(consent(key))
+			wantError(t, "a key that an owner created")(consent(key))
 		}
 		if move, err := consent("b"); err != nil || move.State != "consented" {
 			t.Errorf("level %d: the move is %s: %v", level, move.State, err)

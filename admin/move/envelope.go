@@ -12,13 +12,13 @@ import (
 	"domicile/internal/seal"
 )
 
-// format is the version of envelopes and of what they hold. Released versions stay readable: see TestArchive_golden.
-const format = 1
+// formatVersion is the version of envelopes and of what they hold. Released versions stay readable: see TestArchive_golden.
+const formatVersion = 1
 
 // index is the last envelope of an archive.
 type index struct {
 	From    api.Destination `json:"from"`
-	Made    time.Time       `json:"made"`
+	Created time.Time       `json:"made"`
 	Level   uint64          `json:"level"`  // of the ledger, which decides the formats of records
 	Frozen  uint64          `json:"frozen"` // see directory.Move; 0: the archive is not final
 	Copy    bool            `json:"copy"`
@@ -44,28 +44,28 @@ type receipt struct {
 
 var encoding = base64.RawURLEncoding
 
-func nameOf(c *directory.Cluster) string { return c.Region.ID + "/" + c.ID }
+func clusterName(c *directory.Cluster) string { return c.Region.ID + "/" + c.ID }
 
-// label is an envelope's clear text, which is also its associated data.
-func label(e *api.Envelope) []byte {
+// associatedData is an envelope's clear text, which is also its associated data.
+func associatedData(e *api.Envelope) []byte {
 	return fmt.Appendf(nil, "%d %q %q %q %q %q %q", e.Format, e.Kind, e.Organization, e.For, e.FromKey, e.ToKey, e.Part)
 }
 
 // sender makes envelopes about one organization for one cluster.
 type sender struct {
-	blank api.Envelope
-	box   *seal.Box
+	template api.Envelope
+	box      *seal.Box
 }
 
-func (s *Service) sender(organization, ownKey string, to *directory.Cluster) (sender, error) {
-	box, err := s.Keyring.Shared(s.Identity, ownKey, to.Key)
-	return sender{api.Envelope{Format: format, Organization: organization, For: nameOf(to), FromKey: ownKey, ToKey: to.Key}, box}, err
+func (s *Service) newSender(organization, ownKey string, to *directory.Cluster) (sender, error) {
+	box, err := s.Keyring.SharedBox(s.Identity, ownKey, to.Key)
+	return sender{api.Envelope{Format: formatVersion, Organization: organization, For: clusterName(to), FromKey: ownKey, ToKey: to.Key}, box}, err
 }
 
 func (s sender) seal(kind, part string, content []byte) *api.Envelope {
-	e := s.blank
+	e := s.template
 	e.Kind, e.Part = kind, part
-	e.Data = encoding.EncodeToString(s.box.Seal(nil, content, label(&e)))
+	e.Data = encoding.EncodeToString(s.box.Seal(nil, content, associatedData(&e)))
 	return &e
 }
 
@@ -76,26 +76,26 @@ func (s sender) sealJSON(kind string, value any) (*api.Envelope, error) {
 
 // open decrypts an envelope of a kind, or returns why this cluster cannot read it.
 func (s *Service) open(e *api.Envelope, kind string) ([]byte, error) {
-	here := s.here()
+	local := s.localCluster()
 	switch {
-	case e.Format > format:
+	case e.Format > formatVersion:
 		return nil, conflict("the archive is from a newer release; upgrade this cluster first")
 	case e.Format < 1 || e.Kind != kind:
 		return nil, directory.Errorf(directory.KindInvalid, "", "this is not the %s of an archive", kind)
-	case e.For != nameOf(&here):
-		return nil, conflict("this was made for %s, and this cluster is %s", e.For, nameOf(&here))
+	case e.For != clusterName(&local):
+		return nil, conflict("this was made for %s, and this cluster is %s", e.For, clusterName(&local))
 	}
-	box, err := s.Keyring.Shared(s.Identity, e.ToKey, e.FromKey)
+	box, err := s.Keyring.SharedBox(s.Identity, e.ToKey, e.FromKey)
 	if errors.Is(err, seal.ErrUnknownKey) {
 		return nil, conflict("this was made for a key that is not in the key ring; request the move again")
 	}
-	sealed, malformed := encoding.DecodeString(e.Data)
-	if err != nil || malformed != nil {
-		return nil, damaged()
+	sealed, decodeErr := encoding.DecodeString(e.Data)
+	if err != nil || decodeErr != nil {
+		return nil, damagedFileError()
 	}
-	content, err := box.Open(nil, sealed, label(e))
+	content, err := box.Open(nil, sealed, associatedData(e))
 	if err != nil {
-		return nil, damaged()
+		return nil, damagedFileError()
 	}
 	return content, nil
 }
@@ -103,11 +103,11 @@ func (s *Service) open(e *api.Envelope, kind string) ([]byte, error) {
 func (s *Service) openJSON(e *api.Envelope, kind string, value any) error {
 	content, err := s.open(e, kind)
 	if err == nil && json.Unmarshal(content, value) != nil {
-		return damaged()
+		return damagedFileError()
 	}
 	return err
 }
 
-func damaged() error {
+func damagedFileError() error {
 	return directory.Errorf(directory.KindInvalid, "", "the file is damaged or was changed; make it again")
 }

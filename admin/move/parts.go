@@ -11,9 +11,9 @@ import (
 // An archive is cut where a rolling hash of the last 64 bytes says so, not at fixed offsets. So a changed record changes the part that has it,
 // and all others keep their ids: a second archive sends only what changed, and an interrupted one only what is missing.
 const (
-	minPart = 32 << 10
-	maxPart = 256 << 10
-	cutBits = 15 // of the hash that are zero at a cut: once in 32 KiB
+	minPartSize = 32 << 10
+	maxPartSize = 256 << 10
+	cutBits     = 15 // of the hash that are zero at a cut: once in 32 KiB
 )
 
 // gear has a random number for each byte.
@@ -26,17 +26,17 @@ var gear = func() (table [256]uint64) {
 }()
 
 // Parts passes each part of an organization's archive to take, which must not keep the bytes, and returns their ids in order.
-func Parts(view *state.View, o *state.Organization, scope state.Scope, take func(directory.PartID, []byte) error) ([]directory.PartID, error) {
-	c := cutter{take: take}
+func Parts(view *state.View, o *state.Organization, scope state.Scope, emit func(directory.PartID, []byte) error) ([]directory.PartID, error) {
+	c := chunker{emit: emit}
 	if err := view.Archive(&c, o, scope); err != nil {
 		return nil, err
 	}
-	err := c.cut()
+	err := c.flush()
 	return c.ids, err
 }
 
-type cutter struct {
-	take func(directory.PartID, []byte) error
+type chunker struct {
+	emit func(directory.PartID, []byte) error
 	ids  []directory.PartID
 	part []byte
 	hash uint64
@@ -44,16 +44,16 @@ type cutter struct {
 }
 
 // Write implements io.Writer.
-func (c *cutter) Write(p []byte) (int, error) {
+func (c *chunker) Write(p []byte) (int, error) {
 	if c.size += len(p); c.size > directory.MaxArchiveBytes {
 		return 0, directory.Errorf(directory.KindTooLarge, "", "an archive has at most %d MiB", directory.MaxArchiveBytes>>20)
 	}
 	hash, from := c.hash, 0
 	for i, b := range p {
 		hash = hash<<1 + gear[b]
-		if size := len(c.part) + i + 1 - from; hash>>(64-cutBits) == 0 && size >= minPart || size == maxPart {
+		if size := len(c.part) + i + 1 - from; hash>>(64-cutBits) == 0 && size >= minPartSize || size == maxPartSize {
 			c.part, from = append(c.part, p[from:i+1]...), i+1
-			if err := c.cut(); err != nil {
+			if err := c.flush(); err != nil {
 				return from, err
 			}
 		}
@@ -62,8 +62,8 @@ func (c *cutter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (c *cutter) cut() error {
+func (c *chunker) flush() error {
 	part, id := c.part, directory.PartIDOf(c.part)
 	c.ids, c.part = append(c.ids, id), c.part[:0]
-	return c.take(id, part)
+	return c.emit(id, part)
 }

@@ -21,34 +21,34 @@ type Service struct {
 }
 
 // Operations lists the API operations that the service runs.
-func (s *Service) Operations() []api.Bound {
+func (s *Service) Operations() []api.Handler {
 	do := api.Do
-	return []api.Bound{
+	return []api.Handler{
 		api.Bind(do.GetMove, s.get), api.Bind(do.RequestMove, s.request), api.Bind(do.ConsentToMove, s.consent), api.Bind(do.CancelMove, s.cancel),
-		api.Bind(do.FreezeMove, s.freeze), api.Bind(do.UnfreezeMove, s.unfreeze), api.Bind(do.CreateArchive, s.archive), api.Bind(do.FinishMove, s.finish),
+		api.Bind(do.FreezeMove, s.freeze), api.Bind(do.UnfreezeMove, s.unfreeze), api.Bind(do.CreateArchive, s.createArchive), api.Bind(do.FinishMove, s.finish),
 		api.Bind(do.GetDestination, s.destination), api.Bind(do.AddArchivePart, s.addPart), api.Bind(do.ListArchiveParts, s.listParts),
-		api.Bind(do.DeleteArchiveParts, s.deleteParts), api.Bind(do.ImportArchive, s.arrive),
+		api.Bind(do.DeleteArchiveParts, s.deleteParts), api.Bind(do.ImportArchive, s.receiveArchive),
 	}
 }
 
-func (s *Service) here() directory.Cluster {
+func (s *Service) localCluster() directory.Cluster {
 	return directory.Cluster{Region: s.Region, ID: s.Identity.Cluster, Key: s.Keyring.PublicKey(s.Identity)}
 }
 
-func (s *Service) destination(context.Context, api.At, api.None) (api.Destination, error) {
-	return destinationOf(s.here()), nil
+func (s *Service) destination(context.Context, api.Call, api.None) (api.Destination, error) {
+	return toAPIDestination(s.localCluster()), nil
 }
 
-func destinationOf(c directory.Cluster) api.Destination {
+func toAPIDestination(c directory.Cluster) api.Destination {
 	return api.Destination{Region: c.Region.ID, Name: c.Region.Name, Cluster: c.ID, URL: c.Region.URL, LoginURL: c.Region.LoginURL, Key: c.Key}
 }
 
-// clusterOf validates the description of another cluster.
-func (s *Service) clusterOf(d api.Destination) (directory.Cluster, error) {
+// parseDestination validates the description of another cluster.
+func (s *Service) parseDestination(d api.Destination) (directory.Cluster, error) {
 	c := directory.Cluster{Region: directory.Region{ID: d.Region, Name: d.Name, URL: d.URL, LoginURL: d.LoginURL}, ID: d.Cluster, Key: d.Key}
-	_, badKey := s.Keyring.Shared(s.Identity, s.here().Key, d.Key)
+	_, keyErr := s.Keyring.SharedBox(s.Identity, s.localCluster().Key, d.Key)
 	switch {
-	case badKey != nil || d.Region == "" || d.Name == "" || d.Cluster == "" || hostOf(d.URL) == "" || hostOf(d.LoginURL) == "":
+	case keyErr != nil || d.Region == "" || d.Name == "" || d.Cluster == "" || hostOf(d.URL) == "" || hostOf(d.LoginURL) == "":
 		return c, directory.Errorf(directory.KindInvalid, "", "this is not a destination as the other cluster gives it")
 	case d.Cluster == s.Identity.Cluster:
 		return c, conflict("the destination is this cluster")

@@ -11,40 +11,40 @@ import (
 	"domicile/internal/api"
 )
 
-// find returns the move of an organization that is here, or has left; o is nil then.
-func (s *Service) find(ctx context.Context, at api.At) (view *state.View, o *state.Organization, move *directory.Move, err error) {
+// findMove returns the move of an organization that is here, or has left; o is nil then.
+func (s *Service) findMove(ctx context.Context, call api.Call) (view *state.View, o *state.Organization, move *directory.Move, err error) {
 	if view, err = s.Viewer.View(ctx, state.Confirmed()); err != nil {
 		return nil, nil, nil, err
 	}
-	if move, left := view.Left(at.Organization); left {
+	if move, left := view.MovedOrganization(call.Organization); left {
 		return view, nil, move, nil
 	}
-	o, err = ledger.FindOrganization(view, at)
-	return view, o, view.Move(directory.OrganizationID(at.Organization)), err
+	o, err = ledger.FindOrganization(view, call)
+	return view, o, view.Move(directory.OrganizationID(call.Organization)), err
 }
 
-func (s *Service) get(ctx context.Context, at api.At, _ api.None) (api.MoveStatus, error) {
-	view, o, move, err := s.find(ctx, at)
+func (s *Service) get(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {
+	view, o, move, err := s.findMove(ctx, call)
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
-	shown := api.MoveStatus{State: move.State.String(), Modified: move.Modified.UTCOrNil()}
+	status := api.MoveStatus{State: move.State.String(), Modified: move.Modified.UTCOrNil()}
 	if move.State != directory.MoveNone {
-		shown.Other, shown.WithinRegion = new(destinationOf(move.Other)), move.Other.Region.ID == s.Region.ID
+		status.Other, status.WithinRegion = new(toAPIDestination(move.Other)), move.Other.Region.ID == s.Region.ID
 	}
 	if move.State == directory.MoveArrived {
-		shown.Tasks = tasks(view, o, &move.Other.Region, &s.Region)
+		status.Tasks = manualTasks(view, o, &move.Other.Region, &s.Region)
 	} else if move.State != directory.MoveNone && move.State < directory.MoveLeft {
-		shown.Tasks = tasks(view, o, &s.Region, &move.Other.Region)
+		status.Tasks = manualTasks(view, o, &s.Region, &move.Other.Region)
 	}
-	return shown, nil
+	return status, nil
 }
 
-// step advances a move to a state unless it is already there, so every request is idempotent. check may refuse the move in its current
+// transition advances a move to a state unless it is already there, so every request is idempotent. check may refuse the move in its current
 // state.
-func (s *Service) step(ctx context.Context, at api.At, p command.StepMove, check func(*directory.Move) error) (api.MoveStatus, error) {
+func (s *Service) transition(ctx context.Context, call api.Call, p command.StepMove, check func(*directory.Move) error) (api.MoveStatus, error) {
 	err := ledger.RetryIfStale(func() error {
-		_, _, move, err := s.find(ctx, at)
+		_, _, move, err := s.findMove(ctx, call)
 		if err != nil {
 			return err
 		}
@@ -52,43 +52,43 @@ func (s *Service) step(ctx context.Context, at api.At, p command.StepMove, check
 			return err
 		}
 		p.ExpectVersion = move.Version
-		_, err = s.Propose(ctx, at, &p)
+		_, err = s.Propose(ctx, call, &p)
 		return err
 	})
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
-	return s.get(ctx, at, api.None{})
+	return s.get(ctx, call, api.None{})
 }
 
-func (s *Service) request(ctx context.Context, at api.At, in api.Destination) (api.MoveStatus, error) {
-	to, err := s.clusterOf(in)
+func (s *Service) request(ctx context.Context, call api.Call, in api.Destination) (api.MoveStatus, error) {
+	to, err := s.parseDestination(in)
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
-	return s.step(ctx, at, command.StepMove{To: directory.MoveRequested, Destination: to}, func(move *directory.Move) error {
+	return s.transition(ctx, call, command.StepMove{To: directory.MoveRequested, Destination: to}, func(move *directory.Move) error {
 		if move.State != directory.MoveNone && move.State != directory.MoveArrived && move.Other != to {
-			return conflict("a move to %s is under way; cancel it first", nameOf(&move.Other))
+			return conflict("a move to %s is under way; cancel it first", clusterName(&move.Other))
 		}
 		return nil
 	})
 }
 
-func (s *Service) consent(ctx context.Context, at api.At, in api.MoveConsent) (api.MoveStatus, error) {
+func (s *Service) consent(ctx context.Context, call api.Call, in api.MoveConsent) (api.MoveStatus, error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
 	// The operator can create keys that act as owners, so what counts is who is behind the key.
-	origin := at.Actor
-	if key, ok := view.KeyOfActor(directory.OrganizationID(at.Organization), at.Actor); ok {
+	origin := call.Actor
+	if key, ok := view.KeyOfActor(directory.OrganizationID(call.Organization), call.Actor); ok {
 		origin = view.CreatorsOf(key)[0]
 	}
-	if at.Authority != api.Owner || !strings.HasPrefix(origin, directory.ActorUserPrefix) {
+	if call.Authority != api.Owner || !strings.HasPrefix(origin, directory.ActorUserPrefix) {
 		return api.MoveStatus{}, directory.Errorf(directory.KindForbidden, "",
 			"only an owner of the organization can consent, or a key that an owner created; not the operator, or a key that the operator created")
 	}
-	return s.step(ctx, at, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
+	return s.transition(ctx, call, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
 		if move.State > directory.MoveConsented || move.Other.Region.ID != in.Region {
 			return conflict("no move to region %q waits for consent", in.Region)
 		}
@@ -96,8 +96,8 @@ func (s *Service) consent(ctx context.Context, at api.At, in api.MoveConsent) (a
 	})
 }
 
-func (s *Service) cancel(ctx context.Context, at api.At, _ api.None) (api.None, error) {
-	_, err := s.step(ctx, at, command.StepMove{To: directory.MoveNone}, func(move *directory.Move) error {
+func (s *Service) cancel(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.transition(ctx, call, command.StepMove{To: directory.MoveNone}, func(move *directory.Move) error {
 		if move.State == directory.MoveFrozen {
 			return conflict("the organization is frozen and may have arrived already; only the operator can unfreeze it")
 		}
@@ -106,29 +106,29 @@ func (s *Service) cancel(ctx context.Context, at api.At, _ api.None) (api.None, 
 	return api.None{}, err
 }
 
-func (s *Service) freeze(ctx context.Context, at api.At, _ api.None) (api.MoveStatus, error) {
-	return s.step(ctx, at, command.StepMove{To: directory.MoveFrozen}, consented)
+func (s *Service) freeze(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {
+	return s.transition(ctx, call, command.StepMove{To: directory.MoveFrozen}, checkConsent)
 }
 
-func (s *Service) unfreeze(ctx context.Context, at api.At, _ api.None) (api.MoveStatus, error) {
-	return s.step(ctx, at, command.StepMove{To: directory.MoveConsented}, consented)
+func (s *Service) unfreeze(ctx context.Context, call api.Call, _ api.None) (api.MoveStatus, error) {
+	return s.transition(ctx, call, command.StepMove{To: directory.MoveConsented}, checkConsent)
 }
 
-func consented(move *directory.Move) error {
-	if refusal := move.Consent(); refusal != nil {
+func checkConsent(move *directory.Move) error {
+	if refusal := move.CheckConsent(); refusal != nil {
 		return refusal
 	}
 	return nil
 }
 
-func (s *Service) finish(ctx context.Context, at api.At, in api.Envelope) (api.MoveStatus, error) {
+func (s *Service) finish(ctx context.Context, call api.Call, in api.Envelope) (api.MoveStatus, error) {
 	var got receipt
 	if err := s.openJSON(&in, api.EnvelopeReceipt, &got); err != nil {
 		return api.MoveStatus{}, err
 	}
-	return s.step(ctx, at, command.StepMove{To: directory.MoveLeft, Slug: got.Slug}, func(move *directory.Move) error {
+	return s.transition(ctx, call, command.StepMove{To: directory.MoveLeft, Slug: got.Slug}, func(move *directory.Move) error {
 		switch {
-		case in.Organization != at.Organization:
+		case in.Organization != call.Organization:
 			return conflict("the receipt is of another organization")
 		case in.FromKey != move.Other.Key || got.Frozen != move.Frozen:
 			return conflict("the organization was unfrozen after this archive was made, so it may be in both clusters; delete it in the other one, and move it again")

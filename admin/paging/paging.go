@@ -42,7 +42,7 @@ func ParseNumber(p api.Paging) (size int, after uint32, err error) {
 }
 
 // FormatNumber formats the position of a row that is ordered by a number.
-func FormatNumber(n uint32) string { return directory.Pair(0, n) }
+func FormatNumber(n uint32) string { return directory.FormatPair(0, n) }
 
 // ParseNewestFirst is Parse for rows that have a seq and an ordinal; the beginning is after all of them.
 func ParseNewestFirst(p api.Paging) (size int, older func(seq uint64, ordinal uint32) bool, err error) {
@@ -74,6 +74,6 @@ func Take[T any](rows iter.Seq[T], size int, position func(T) string) (page []T,
 }
 
 // NextAfter leads to the page that begins after a place.
-func NextAfter(place string) api.NextPage {
-	return api.NextPage{NextPageToken: base64.RawURLEncoding.EncodeToString([]byte(place))}
+func NextAfter(position string) api.NextPage {
+	return api.NextPage{NextPageToken: base64.RawURLEncoding.EncodeToString([]byte(position))}
 }

@@ -26,12 +26,12 @@ type Message struct {
 
 // Sender brings messages to telephones.
 type Sender interface {
-	// Send returns once the message is accepted, or when ctx ends. The error is ErrNumber if a retry would not help.
+	// Send returns once the message is accepted, or when ctx ends. The error is ErrInvalidNumber if a retry would not help.
 	Send(ctx context.Context, m Message) error
 }
 
-// ErrNumber is a number to which nothing can be sent.
-var ErrNumber error = directory.Errorf(directory.KindInvalid, "number", "no message can be sent to this telephone number")
+// ErrInvalidNumber is a number to which nothing can be sent.
+var ErrInvalidNumber error = directory.Errorf(directory.KindInvalid, "number", "no message can be sent to this telephone number")
 
 // Deps is what a Service needs. All fields are required, unless their comment says otherwise.
 type Deps struct {
@@ -45,12 +45,12 @@ type Deps struct {
 	Registry prometheus.Registerer
 }
 
-// Service is safe for concurrent use. Its methods act on the person in api.At.User; its errors are *directory.Error.
+// Service is safe for concurrent use. Its methods act on the person in api.Call.User; its errors are *directory.Error.
 type Service struct {
 	Deps
-	box  *seal.Box
-	page string // host of the sign-in page
-	sent *prometheus.CounterVec
+	box       *seal.Box
+	loginHost string // host of the sign-in page
+	sent      *prometheus.CounterVec
 }
 
 // Outcomes of asking for a code.
@@ -75,42 +75,42 @@ func New(deps Deps) *Service {
 	}
 	deps.Registry.MustRegister(s.sent)
 	if page, err := url.Parse(deps.Region.LoginURL); err == nil {
-		s.page = page.Host
+		s.loginHost = page.Host
 	}
 	return s
 }
 
 // Get returns the person's telephone number.
-func (s *Service) Get(ctx context.Context, at api.At) (api.OwnPhone, error) {
-	n, err := s.find(ctx, at)
-	return show(&n), err
+func (s *Service) Get(ctx context.Context, call api.Call) (api.OwnPhone, error) {
+	n, err := s.lookupNumber(ctx, call)
+	return toAPIPhone(&n), err
 }
 
-func (s *Service) find(ctx context.Context, at api.At) (directory.PhoneNumber, error) {
-	o, err := s.Organization(ctx, at)
+func (s *Service) lookupNumber(ctx context.Context, call api.Call) (directory.PhoneNumber, error) {
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return directory.PhoneNumber{}, err
 	}
-	user, ok := o.User(directory.ResourceID(at.User))
+	user, ok := o.User(directory.ResourceID(call.User))
 	if !ok {
-		return directory.PhoneNumber{}, ledger.NotFound("user", at.User)
+		return directory.PhoneNumber{}, ledger.NotFound("user", call.User)
 	}
 	return o.PhoneNumber(user), nil
 }
 
-func show(n *directory.PhoneNumber) api.OwnPhone {
+func toAPIPhone(n *directory.PhoneNumber) api.OwnPhone {
 	return api.OwnPhone{
 		Number: n.Number, Confirmed: n.Confirmed, Own: n.Own, Provided: n.Provided, MayChange: n.MayChange, MustConfirm: n.MustConfirm,
 	}
 }
 
-// Choose sets the person's own number.
-func (s *Service) Choose(ctx context.Context, at api.At, choice api.PhoneChoice) (api.OwnPhone, error) {
+// SetNumber sets the person's own number.
+func (s *Service) SetNumber(ctx context.Context, call api.Call, choice api.PhoneChoice) (api.OwnPhone, error) {
 	number, err := directory.ParsePhone(choice.Number)
 	if err != nil {
 		return api.OwnPhone{}, err
 	}
-	n, err := s.find(ctx, at)
+	n, err := s.lookupNumber(ctx, call)
 	if err != nil {
 		return api.OwnPhone{}, err
 	}
@@ -118,18 +118,18 @@ func (s *Service) Choose(ctx context.Context, at api.At, choice api.PhoneChoice)
 		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "",
 			"your organization wants a new telephone number confirmed, and this region cannot send codes to telephones: its operator has set up no way to")
 	}
-	return s.put(ctx, at, number)
+	return s.saveNumber(ctx, call, number)
 }
 
-// TakeBack drops the person's own number, so that the identity provider's counts again.
-func (s *Service) TakeBack(ctx context.Context, at api.At) (api.OwnPhone, error) {
-	return s.put(ctx, at, "")
+// ResetNumber drops the person's own number, so that the identity provider's counts again.
+func (s *Service) ResetNumber(ctx context.Context, call api.Call) (api.OwnPhone, error) {
+	return s.saveNumber(ctx, call, "")
 }
 
-func (s *Service) put(ctx context.Context, at api.At, number string) (api.OwnPhone, error) {
-	_, err := s.Propose(ctx, at, &command.PutPhone{User: directory.ResourceID(at.User), Number: number})
+func (s *Service) saveNumber(ctx context.Context, call api.Call, number string) (api.OwnPhone, error) {
+	_, err := s.Propose(ctx, call, &command.PutPhone{User: directory.ResourceID(call.User), Number: number})
 	if err != nil {
 		return api.OwnPhone{}, err
 	}
-	return s.Get(ctx, at)
+	return s.Get(ctx, call)
 }

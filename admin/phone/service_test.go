@@ -37,14 +37,14 @@ type harness struct {
 
 	mu       sync.Mutex
 	messages []phone.Message
-	fault    error // of the next messages
+	sendErr  error // of the next messages
 }
 
 func newHarness(t *testing.T, policy directory.PhonePolicy) *harness {
 	h := &harness{T: t, Ledger: fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, command.MaxLevel)}
 	h.Stop(time.Now())
-	h.Service = h.service(h)
-	h.Must(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+	h.Service = h.newService(h)
+	h.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: acme, Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, Phone: policy,
 	}})
 	for id, source := range map[directory.ResourceID]directory.Source{
@@ -54,14 +54,14 @@ func newHarness(t *testing.T, policy directory.PhonePolicy) *harness {
 		if source == directory.SourceInvited {
 			attributes = "{}"
 		}
-		h.Must(acme, &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
+		h.MustApply(acme, &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
 			Active: true, UserName: string(id), UserNameKey: string(id), Attributes: attributes,
 		}})
 	}
 	return h
 }
 
-func (h *harness) service(sender phone.Sender) *phone.Service {
+func (h *harness) newService(sender phone.Sender) *phone.Service {
 	return phone.New(phone.Deps{
 		Ledger: ledger.Ledger{Proposer: h, Viewer: h}, Keyring: ring, Identity: state.Identity{Region: "eu", Cluster: "cluster-1"},
 		Region: directory.Region{ID: "eu", LoginURL: "https://login.eu.example/login"}, Sender: sender, Now: h.Now,
@@ -78,20 +78,20 @@ func (h *harness) Now() time.Time { return h.Ledger.Now() }
 func (h *harness) Send(_ context.Context, m phone.Message) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.fault == nil {
+	if h.sendErr == nil {
 		h.messages = append(h.messages, m)
 	}
-	return h.fault
+	return h.sendErr
 }
 
-func at(user string) api.At {
-	return api.At{Caller: api.Caller{Actor: "user:" + user, User: user}, Organization: acme}
+func callAs(user string) api.Call {
+	return api.Call{Caller: api.Caller{Actor: "user:" + user, User: user}, Organization: acme}
 }
 
-// code asks for a code and returns it with its challenge; it must go to this number.
-func (h *harness) code(user, to string) (challenge, code string) {
+// requestCode asks for a code and returns it with its challenge; it must go to this number.
+func (h *harness) requestCode(user, to string) (challenge, code string) {
 	h.Helper()
-	challenge, sent, err := h.SendCode(h.Context(), at(user))
+	challenge, sent, err := h.SendCode(h.Context(), callAs(user))
 	if err != nil || sent.Number != to {
 		h.Fatalf("a code for %s: %+v, %v", user, sent, err)
 	}
@@ -105,56 +105,56 @@ func (h *harness) code(user, to string) (challenge, code string) {
 }
 
 func (h *harness) confirm(user, challenge, code string) (api.OwnPhone, error) {
-	return h.Confirm(h.Context(), at(user), challenge, api.PhoneConfirmation{Code: code})
+	return h.Confirm(h.Context(), callAs(user), challenge, api.PhoneConfirmation{Code: code})
 }
 
-// refused checks the kind of an error and what it speaks of.
-func refused(t testing.TB, what string, err error, kind directory.Kind, part string) {
+// wantError checks the kind of an error and what it speaks of.
+func wantError(t testing.TB, name string, err error, kind directory.Kind, substr string) {
 	t.Helper()
-	if directory.KindOf(err) != kind || !strings.Contains(err.Error(), part) {
-		t.Errorf("%s: %v, want %s with %q", what, err, kind, part)
+	if directory.KindOf(err) != kind || !strings.Contains(err.Error(), substr) {
+		t.Errorf("%s: %v, want %s with %q", name, err, kind, substr)
 	}
 }
 
 // With must_confirm another number counts once its code came back, and the provider's own has to be confirmed likewise.
-func TestService_mustConfirm(t *testing.T) {
+func TestService_newNumberRequiresConfirmation(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
-	challenge, code := h.code("ada", provided)
+	challenge, code := h.requestCode("ada", provided)
 	if n, err := h.confirm("ada", challenge, code[:4]+" - "+code[4:]); err != nil || n.Number != provided || !n.Confirmed {
 		t.Fatalf("%+v, %v", n, err)
 	}
-	_, _, err := h.SendCode(t.Context(), at("ada"))
-	refused(t, "a second code", err, directory.KindConflict, "confirmed already")
-	n, err := h.Choose(t.Context(), at("ada"), api.PhoneChoice{Number: "+44 (0)20 7946 0958"})
+	_, _, err := h.SendCode(t.Context(), callAs("ada"))
+	wantError(t, "a second code", err, directory.KindConflict, "confirmed already")
+	n, err := h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: "+44 (0)20 7946 0958"})
 	if err != nil || n.Number != provided || n.Own != own {
 		t.Fatalf("%+v, %v", n, err)
 	}
-	challenge, code = h.code("ada", own)
+	challenge, code = h.requestCode("ada", own)
 	if n, err := h.confirm("ada", challenge, code); err != nil || n.Number != own || !n.Confirmed {
 		t.Fatalf("%+v, %v", n, err)
 	}
 	_, err = h.confirm("ada", challenge, code)
-	refused(t, "the code again", err, directory.KindReplayed, "already used")
-	if n, err := h.TakeBack(t.Context(), at("ada")); err != nil || n.Number != provided || !n.Confirmed || n.Own != "" {
+	wantError(t, "the code again", err, directory.KindReplayed, "already used")
+	if n, err := h.ResetNumber(t.Context(), callAs("ada")); err != nil || n.Number != provided || !n.Confirmed || n.Own != "" {
 		t.Errorf("taken back: %+v, %v", n, err)
 	}
 }
 
-func TestService_invited(t *testing.T) {
+func TestService_invitedUserCanAlwaysSetNumber(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{MustConfirm: true})
-	_, _, err := h.SendCode(t.Context(), at("guest"))
-	refused(t, "without a number", err, directory.KindConflict, "set one first")
-	if n, err := h.Choose(t.Context(), at("guest"), api.PhoneChoice{Number: own}); err != nil || n.Number != own || n.Confirmed || n.MustConfirm {
+	_, _, err := h.SendCode(t.Context(), callAs("guest"))
+	wantError(t, "without a number", err, directory.KindConflict, "set one first")
+	if n, err := h.SetNumber(t.Context(), callAs("guest"), api.PhoneChoice{Number: own}); err != nil || n.Number != own || n.Confirmed || n.MustConfirm {
 		t.Errorf("%+v, %v", n, err)
 	}
-	_, err = h.Choose(t.Context(), at("ada"), api.PhoneChoice{Number: own})
-	refused(t, "somebody provisioned", err, directory.KindForbidden, "identity provider keeps")
+	_, err = h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: own})
+	wantError(t, "somebody provisioned", err, directory.KindForbidden, "identity provider keeps")
 }
 
 // Wrong input instead of the code that was sent, by its recipient and by others.
-func TestConfirm_refuses(t *testing.T) {
+func TestConfirm_rejectsInvalidCodes(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{MayChange: true})
-	challenge, code := h.code("ada", provided)
+	challenge, code := h.requestCode("ada", provided)
 	for name, test := range map[string]struct {
 		user, challenge, code string
 		kind                  directory.Kind
@@ -167,46 +167,46 @@ func TestConfirm_refuses(t *testing.T) {
 		"somebody else's code": {"alan", challenge, code, directory.KindConflict, "the code has expired"},
 	} {
 		_, err := h.confirm(test.user, test.challenge, test.code)
-		refused(t, name, err, test.kind, test.part)
+		wantError(t, name, err, test.kind, test.part)
 	}
-	if _, err := h.Choose(t.Context(), at("ada"), api.PhoneChoice{Number: own}); err != nil {
+	if _, err := h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: own}); err != nil {
 		t.Fatal(err)
 	}
-	ownChallenge, ownCode := h.code("ada", own)
-	if _, err := h.TakeBack(t.Context(), at("ada")); err != nil {
+	ownChallenge, ownCode := h.requestCode("ada", own)
+	if _, err := h.ResetNumber(t.Context(), callAs("ada")); err != nil {
 		t.Fatal(err)
 	}
 	_, err := h.confirm("ada", ownChallenge, ownCode)
-	refused(t, "another number meanwhile", err, directory.KindConflict, "changed since")
-	h.Advance(phone.CodeLife)
+	wantError(t, "another number meanwhile", err, directory.KindConflict, "changed since")
+	h.Advance(phone.CodeTTL)
 	_, err = h.confirm("ada", challenge, code)
-	refused(t, "too late", err, directory.KindConflict, "the code has expired")
+	wantError(t, "too late", err, directory.KindConflict, "the code has expired")
 }
 
-func TestConfirm_triesAreBounded(t *testing.T) {
+func TestConfirm_limitsAttempts(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{})
-	challenge, code := h.code("ada", provided)
+	challenge, code := h.requestCode("ada", provided)
 	wrong := "00000000"
 	if code == wrong {
 		wrong = "11111111"
 	}
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for range 20 {
-		all.Go(func() {
+		wg.Go(func() {
 			if _, err := h.confirm("ada", challenge, wrong); err == nil {
 				t.Error("a wrong code was taken")
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	_, err := h.confirm("ada", challenge, code)
-	refused(t, "the right code after twenty wrong ones", err, directory.KindTooLarge, "tried too often")
+	wantError(t, "the right code after twenty wrong ones", err, directory.KindTooLarge, "tried too often")
 }
 
 // Of two who type the right code at one time one is told that it was used.
-func TestConfirm_concurrent(t *testing.T) {
+func TestConfirm_acceptsConcurrentCodeOnce(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{})
-	challenge, code := h.code("ada", provided)
+	challenge, code := h.requestCode("ada", provided)
 	errs := make(chan error, 4)
 	for range cap(errs) {
 		go func() {
@@ -214,48 +214,48 @@ func TestConfirm_concurrent(t *testing.T) {
 			errs <- err
 		}()
 	}
-	good := 0
+	accepted := 0
 	for range cap(errs) {
 		if err := <-errs; err == nil {
-			good++
+			accepted++
 		} else if directory.KindOf(err) != directory.KindReplayed {
 			t.Error(err)
 		}
 	}
-	if good != 1 {
-		t.Errorf("the code was taken %d times", good)
+	if accepted != 1 {
+		t.Errorf("the code was taken %d times", accepted)
 	}
 }
 
 func TestSendCode_bounded(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{})
 	for range 5 {
-		h.code("ada", provided)
+		h.requestCode("ada", provided)
 	}
-	_, _, err := h.SendCode(t.Context(), at("ada"))
-	refused(t, "a sixth code", err, directory.KindTooLarge, "too many codes")
-	h.code("alan", provided)
+	_, _, err := h.SendCode(t.Context(), callAs("ada"))
+	wantError(t, "a sixth code", err, directory.KindTooLarge, "too many codes")
+	h.requestCode("alan", provided)
 	h.Advance(time.Hour)
-	h.code("ada", provided)
+	h.requestCode("ada", provided)
 }
 
-func TestSendCode_cannot(t *testing.T) {
+func TestSendCode_reportsFailingOrMissingSender(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
-	h.fault = errors.New("the line is dead")
-	_, _, err := h.SendCode(t.Context(), at("ada"))
-	refused(t, "a dead line", err, directory.KindUnavailable, "could not be sent")
-	h.fault = phone.ErrNumber
-	_, _, err = h.SendCode(t.Context(), at("ada"))
-	refused(t, "a number that is none", err, directory.KindInvalid, "no message can be sent")
+	h.sendErr = errors.New("the line is dead")
+	_, _, err := h.SendCode(t.Context(), callAs("ada"))
+	wantError(t, "a dead line", err, directory.KindUnavailable, "could not be sent")
+	h.sendErr = phone.ErrInvalidNumber
+	_, _, err = h.SendCode(t.Context(), callAs("ada"))
+	wantError(t, "a number that is none", err, directory.KindInvalid, "no message can be sent")
 	if logs := h.logs.String(); !strings.Contains(logs, "the line is dead") || strings.Contains(logs, provided[1:]) {
 		t.Errorf("the log says\n%s", logs)
 	}
-	h.Service = h.service(nil)
-	_, _, err = h.SendCode(t.Context(), at("ada"))
-	refused(t, "no sender", err, directory.KindConflict, "no way to")
-	_, err = h.Choose(t.Context(), at("ada"), api.PhoneChoice{Number: own})
-	refused(t, "a number that could never count", err, directory.KindConflict, "no way to")
-	if n, err := h.Get(t.Context(), at("ada")); err != nil || n.Own != "" {
+	h.Service = h.newService(nil)
+	_, _, err = h.SendCode(t.Context(), callAs("ada"))
+	wantError(t, "no sender", err, directory.KindConflict, "no way to")
+	_, err = h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: own})
+	wantError(t, "a number that could never count", err, directory.KindConflict, "no way to")
+	if n, err := h.Get(t.Context(), callAs("ada")); err != nil || n.Own != "" {
 		t.Errorf("%+v, %v", n, err)
 	}
 }

@@ -31,8 +31,8 @@ func NewWebhook(address string, secret seal.Secret, client *egress.Client, now f
 	return &Webhook{url: address, key: key, client: client.HTTP(), now: now}, nil
 }
 
-// pause is between two tries.
-const pause = 500 * time.Millisecond
+// retryDelay is between two tries.
+const retryDelay = 500 * time.Millisecond
 
 // Send implements Sender. It retries until ctx ends, always with the same id, so that the receiver can detect duplicates.
 func (w *Webhook) Send(ctx context.Context, m Message) error {
@@ -41,11 +41,11 @@ func (w *Webhook) Send(ctx context.Context, m Message) error {
 		return err
 	}
 	for {
-		again, err := w.try(ctx, m.ID, body)
-		if !again {
+		retry, err := w.sendOnce(ctx, m.ID, body)
+		if !retry {
 			return err
 		}
-		timer := time.NewTimer(pause)
+		timer := time.NewTimer(retryDelay)
 		select {
 		case <-timer.C:
 		case <-ctx.Done():
@@ -55,19 +55,19 @@ func (w *Webhook) Send(ctx context.Context, m Message) error {
 	}
 }
 
-// try makes one try, and reports whether another one may help.
-func (w *Webhook) try(ctx context.Context, id string, body []byte) (again bool, err error) {
-	answer, err := webhook.Post(ctx, w.client, w.url, []webhook.Key{w.key}, w.now(), webhook.Letter{ID: id, Body: body})
+// sendOnce makes one try, and reports whether another one may help.
+func (w *Webhook) sendOnce(ctx context.Context, id string, body []byte) (retry bool, err error) {
+	resp, err := webhook.Post(ctx, w.client, w.url, []webhook.Key{w.key}, w.now(), webhook.Payload{ID: id, Body: body})
 	if err != nil {
 		return ctx.Err() == nil, fmt.Errorf("telephone webhook: %w", err)
 	}
-	switch code := answer.Status; {
+	switch code := resp.Status; {
 	case code >= 200 && code < 300:
 		return false, nil
 	case code == http.StatusUnprocessableEntity:
-		return false, ErrNumber
+		return false, ErrInvalidNumber
 	default:
-		passes := code >= 500 || code == http.StatusTooManyRequests || code == http.StatusRequestTimeout
-		return passes, fmt.Errorf("telephone webhook: %w", &egress.StatusError{Code: code})
+		temporary := code >= 500 || code == http.StatusTooManyRequests || code == http.StatusRequestTimeout
+		return temporary, fmt.Errorf("telephone webhook: %w", &egress.StatusError{Code: code})
 	}
 }

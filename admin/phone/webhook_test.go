@@ -20,7 +20,7 @@ import (
 
 func newWebhook(t *testing.T, address, secret string) *phone.Webhook {
 	t.Helper()
-	client := egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, TotalTimeout: 200 * time.Millisecond, Last: egresstest.Loopback(t)})
+	client := egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, TotalTimeout: 200 * time.Millisecond, BeforeConnect: egresstest.LoopbackOnly(t)})
 	hook, err := phone.NewWebhook(address, seal.NewSecret(secret), client, time.Now)
 	if err != nil {
 		t.Fatal(err)
@@ -29,13 +29,13 @@ func newWebhook(t *testing.T, address, secret string) *phone.Webhook {
 }
 
 // The receiver finds the signature right, and gets one message however often it is tried.
-func TestWebhook(t *testing.T) {
+func TestWebhook_signsAndRetries(t *testing.T) {
 	secret := seal.RandomText(32)
 	var got []phone.Message
 	receiver := phonetest.Receiver(secret, func(m phone.Message) { got = append(got, m) })
-	var asked atomic.Int32
+	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if asked.Add(1) == 1 {
+		if requests.Add(1) == 1 {
 			w.WriteHeader(http.StatusBadGateway)
 			return
 		}
@@ -52,10 +52,10 @@ func TestWebhook(t *testing.T) {
 }
 
 // Whatever the service at the other end does, Send returns in time, and says nothing about the message or the address.
-func TestWebhook_troubles(t *testing.T) {
+func TestWebhook_handlesReceiverFailures(t *testing.T) {
 	secret := seal.RandomText(32)
-	var asked atomic.Int32
-	answer := func(status int) http.HandlerFunc {
+	var requests atomic.Int32
+	respondWith := func(status int) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Location", "/elsewhere")
 			w.WriteHeader(status)
@@ -66,29 +66,29 @@ func TestWebhook_troubles(t *testing.T) {
 		<-r.Context().Done()
 	}
 	for name, test := range map[string]struct {
-		handle http.HandlerFunc
-		again  bool
-		want   error
+		handle  http.HandlerFunc
+		retried bool
+		want    error
 	}{
-		"no such number": {answer(http.StatusUnprocessableEntity), false, phone.ErrNumber},
-		"not our secret": {answer(http.StatusUnauthorized), false, nil},
-		"moved":          {answer(http.StatusTemporaryRedirect), false, nil},
-		"busy":           {answer(http.StatusTooManyRequests), true, nil},
-		"broken":         {answer(http.StatusInternalServerError), true, nil},
+		"no such number": {respondWith(http.StatusUnprocessableEntity), false, phone.ErrInvalidNumber},
+		"not our secret": {respondWith(http.StatusUnauthorized), false, nil},
+		"moved":          {respondWith(http.StatusTemporaryRedirect), false, nil},
+		"busy":           {respondWith(http.StatusTooManyRequests), true, nil},
+		"broken":         {respondWith(http.StatusInternalServerError), true, nil},
 		"hangs":          {hang, true, egress.ErrTimeout},
 	} {
 		t.Run(name, func(t *testing.T) {
-			asked.Store(0)
+			requests.Store(0)
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				asked.Add(1)
+				requests.Add(1)
 				test.handle(w, r)
 			}))
 			defer server.Close()
 			ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
 			defer cancel()
 			err := newWebhook(t, server.URL+"/?key=hidden", secret).Send(ctx, phone.Message{ID: "one", To: own, Code: "12345678"})
-			if err == nil || test.want != nil && !errors.Is(err, test.want) || (asked.Load() > 1) != test.again {
-				t.Errorf("%v after %d tries", err, asked.Load())
+			if err == nil || test.want != nil && !errors.Is(err, test.want) || (requests.Load() > 1) != test.retried {
+				t.Errorf("%v after %d tries", err, requests.Load())
 			}
 			for _, canary := range []string{"hidden", own, "12345678"} {
 				if strings.Contains(err.Error(), canary) {
@@ -99,7 +99,7 @@ func TestWebhook_troubles(t *testing.T) {
 	}
 }
 
-func TestNewWebhook_secret(t *testing.T) {
+func TestNewWebhook_rejectsInvalidSecret(t *testing.T) {
 	for _, secret := range []string{"", "short", "whsec_", "not base64 at all, and long enough"} {
 		if _, err := phone.NewWebhook("https://sms.example", seal.NewSecret(secret), egress.New(egress.Config{}), time.Now); err == nil {
 			t.Errorf("%q is taken", secret)

@@ -10,12 +10,12 @@ import (
 
 // restoreCredentials offers API keys, SCIM tokens and SCIM clients that were revoked.
 func (p *planner) restoreCredentials() {
-	const why = "this was revoked or replaced"
+	const reason = "this was revoked or replaced"
 	id, at := p.now.Record().ID, p.now.region.At()
 	for old := range p.then.SCIMClients() {
 		if _, exists := p.now.SCIMClient(old.ID); !exists {
 			create := &command.CreateSCIMClient{ID: old.ID, Name: old.Name, SecretHash: old.SecretHash, RedirectURIs: old.RedirectURIs}
-			p.take(clientStep(returns, old, create).onlyIfChosen(why))
+			p.applyStep(clientStep(changeRestore, old, create).requireOptIn(reason))
 		}
 	}
 	for old := range p.then.TokensOf(directory.TokenBearer, "") {
@@ -23,12 +23,12 @@ func (p *planner) restoreCredentials() {
 			create := &command.CreateToken{Tokens: []command.NewToken{{
 				ID: old.ID, Hash: old.Hash, Name: old.Name, Hint: old.Hint, Expires: old.Expires, Kind: old.Kind,
 			}}}
-			p.take(p.tokenStep(returns, old, create).onlyIfChosen(why))
+			p.applyStep(p.tokenStep(changeRestore, old, create).requireOptIn(reason))
 		}
 	}
 	for old := range p.then.region.KeysOf(id) {
-		if _, exists := p.now.region.Key(id, old.ID); !exists && old.Kind == directory.KeyOfProgram && !old.Expired(at) {
-			p.take(newStep(returns, old.ID, old.Name, &command.CreateKey{ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyToRestore(old, p.now.region.Level())}).onlyIfChosen(why))
+		if _, exists := p.now.region.Key(id, old.ID); !exists && old.Kind == directory.KeyAPI && !old.Expired(at) {
+			p.applyStep(newStep(changeRestore, old.ID, old.Name, &command.CreateKey{ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyToRestore(old, p.now.region.Level())}).requireOptIn(reason))
 		}
 	}
 }
@@ -36,26 +36,26 @@ func (p *planner) restoreCredentials() {
 func (p *planner) removeCredentials() {
 	id := p.now.Record().ID
 	for current := range p.now.region.KeysOf(id) {
-		if _, existed := p.then.region.Key(id, current.ID); !existed && current.Kind == directory.KeyOfProgram {
-			p.take(newStep(goes, current.ID, current.Name, &command.DeleteKey{ID: current.ID}))
+		if _, existed := p.then.region.Key(id, current.ID); !existed && current.Kind == directory.KeyAPI {
+			p.applyStep(newStep(changeRemove, current.ID, current.Name, &command.DeleteKey{ID: current.ID}))
 		}
 	}
 	for current := range p.now.TokensOf(directory.TokenBearer, "") {
 		if _, existed := p.then.Token(current.ID); !existed {
-			p.take(p.tokenStep(goes, current, &command.RevokeToken{ID: current.ID}))
+			p.applyStep(p.tokenStep(changeRemove, current, &command.RevokeToken{ID: current.ID}))
 		}
 	}
 	for current := range p.now.SCIMClients() {
 		if _, existed := p.then.SCIMClient(current.ID); !existed {
-			p.take(clientStep(goes, current, &command.DeleteSCIMClient{ID: current.ID}))
+			p.applyStep(clientStep(changeRemove, current, &command.DeleteSCIMClient{ID: current.ID}))
 		}
 	}
 }
 
 func clientStep(change string, client *directory.SCIMClient, payload command.Payload) step {
-	return newStep(change, client.ID, client.Name, payload).showing(func(at side) []value {
-		found := orZero(at.SCIMClient(client.ID))
-		return []value{shown("name", found.Name), shown("redirect_uris", found.RedirectURIs...)}
+	return newStep(change, client.ID, client.Name, payload).withFields(func(org orgView) []fieldValue {
+		found := orZero(org.SCIMClient(client.ID))
+		return []fieldValue{visibleField("name", found.Name), visibleField("redirect_uris", found.RedirectURIs...)}
 	})
 }
 
@@ -65,12 +65,12 @@ func (p *planner) tokenStep(change string, token *directory.Token, payload comma
 	if p.now.Record().SingleToken {
 		s.item = "token"
 	}
-	return s.showing(func(at side) []value {
+	return s.withFields(func(org orgView) []fieldValue {
 		var tokens []string
-		for t := range at.TokensOf(directory.TokenBearer, "") {
+		for t := range org.TokensOf(directory.TokenBearer, "") {
 			tokens = append(tokens, t.Name+" ("+string(t.ID)+")")
 		}
-		return []value{shown("tokens", tokens...)}
+		return []fieldValue{visibleField("tokens", tokens...)}
 	})
 }
 

@@ -20,17 +20,17 @@ const (
 
 // Delete deletes an organization. If the region keeps backups, it first stops the organization's writes and saves a copy. A copy that fails
 // does not prevent the deletion.
-func (s *Service) Delete(ctx context.Context, at api.At) error {
+func (s *Service) Delete(ctx context.Context, call api.Call) error {
 	return ledger.RetryIfStale(func() error {
-		view, err := s.current(ctx)
+		view, err := s.latestView(ctx)
 		if err != nil {
 			return err
 		}
 		if s.Backups == nil || view.QuietSince() != 0 || view.Level() < command.TenthLevel {
-			_, err := s.Propose(ctx, at, &command.DeleteOrganization{})
+			_, err := s.Propose(ctx, call, &command.DeleteOrganization{})
 			return err
 		}
-		freeze, err := s.Propose(ctx, at, &command.FreezeOrganization{})
+		freeze, err := s.Propose(ctx, call, &command.FreezeOrganization{})
 		if err != nil {
 			return err
 		}
@@ -38,27 +38,27 @@ func (s *Service) Delete(ctx context.Context, at api.At) error {
 		detached, cancel := context.WithTimeout(context.WithoutCancel(ctx), copyTimeout+deleteTimeout)
 		defer cancel()
 		deletion := new(command.DeleteOrganization)
-		if name, err := s.saveCopy(detached, at, freeze.Seq); err == nil {
+		if name, err := s.saveCopy(detached, call, freeze.Seq); err == nil {
 			deletion.Copy, deletion.Frozen = name, freeze.Version
 		} else {
 			telemetry.EventFrom(ctx).SetError("copy_failed")
 			s.Logger.Warn("cannot save a copy of the organization; it is deleted anyway, and can be restored only from a backup",
-				"organization", at.Organization, "error", err)
+				"organization", call.Organization, "error", err)
 		}
-		_, err = s.Propose(detached, at, deletion)
+		_, err = s.Propose(detached, call, deletion)
 		return err
 	})
 }
 
 // saveCopy saves an organization with every write up to seq, and returns the name of the file.
-func (s *Service) saveCopy(ctx context.Context, at api.At, seq uint64) (string, error) {
+func (s *Service) saveCopy(ctx context.Context, call api.Call, seq uint64) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
 	view, err := s.Viewer.View(ctx, state.AtLeast(seq))
 	if err != nil {
 		return "", err
 	}
-	o, err := ledger.FindOrganization(view, at)
+	o, err := ledger.FindOrganization(view, call)
 	if err != nil {
 		return "", err
 	}

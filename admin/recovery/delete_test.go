@@ -21,8 +21,8 @@ import (
 	"domicile/internal/api"
 )
 
-func (w *world) copies() []string {
-	files, _ := filepath.Glob(filepath.Join(w.place.Path, "*.deleted*"))
+func (w *world) copyFiles() []string {
+	files, _ := filepath.Glob(filepath.Join(w.backupDir.Path, "*.deleted*"))
 	return files
 }
 
@@ -33,15 +33,15 @@ func TestDelete_isUndoneWithoutLoss(t *testing.T) {
 		if !older {
 			in.Backup = ""
 		}
-		w.Must(acme, person("late", directory.SourceSCIM))
-		w.Must(acme, &command.DeleteUser{ID: "bob"})
-		w.Must(acme, &command.PutSetupLink{Email: "ann@acme.example", Handle: "ann", Hash: directory.Hash{8}, Expires: w.view().At() + directory.MaxLinkLife})
-		before, audit := w.has(), slices.Collect(w.organization().AuditFrom(0))
+		w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
+		w.MustApply(acme, &command.DeleteUser{ID: "bob"})
+		w.MustApply(acme, &command.PutSetupLink{Email: "ann@acme.example", Handle: "ann", Hash: directory.Hash{8}, Expires: w.view().At() + directory.MaxEnrollmentLinkTTL})
+		before, audit := w.describe(), slices.Collect(w.organization().AuditFrom(0))
 		w.delete()
 		if done := w.restore(in); len(done.Doubts) != 0 {
 			t.Errorf("it doubts %q", done.Doubts)
 		}
-		w.same(before)
+		w.wantState(before)
 		after := slices.Collect(w.organization().AuditFrom(0))
 		if len(after) != len(audit)+1 || after[len(audit)-1].Hash() != audit[len(audit)-1].Hash() {
 			t.Errorf("the audit log has %d rows, and had %d", len(after), len(audit))
@@ -49,58 +49,58 @@ func TestDelete_isUndoneWithoutLoss(t *testing.T) {
 		if held, ok := w.organization().Credentials("ann@acme.example"); !ok || len(held.Links) != 1 {
 			t.Error("the invitation's link is gone")
 		}
-		w.Must(acme, person("next", directory.SourceSCIM)) // The freeze has not come back.
+		w.MustApply(acme, createUserCommand("next", directory.SourceSCIM)) // The freeze has not come back.
 	}
 }
 
-func TestRecover_deletedOrganizationGoesBackInTimeAndIsUndone(t *testing.T) {
+func TestRecover_restoreOfDeletedOrganizationFromOlderBackupCanBeUndone(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.has(), w.backup()
-	w.ruin()
-	ruined := w.has()
+	before, name := w.describe(), w.backup()
+	w.damage()
+	ruined := w.describe()
 	w.delete()
 	done := w.restore(api.Recovery{Backup: name, Also: []string{"token", "client"}})
-	w.same(before)
+	w.wantState(before)
 	w.undo(done)
-	w.same(ruined)
+	w.wantState(ruined)
 }
 
 func TestRecover_findsADeletedOrganizationBySlug(t *testing.T) {
 	w := newWorld(t)
 	w.changeSettings(func(s *settings) { s.Slug = "harbour" })
-	at := api.At{Organization: "harbour", Caller: asOperator.Caller}
-	if _, err := w.recover(t.Context(), at, api.Recovery{}); directory.KindOf(err) != directory.KindInvalid {
+	call := api.Call{Organization: "harbour", Caller: asOperator.Caller}
+	if _, err := w.recover(t.Context(), call, api.Recovery{}); directory.KindOf(err) != directory.KindInvalid {
 		t.Errorf("before the deletion: %v", err)
 	}
-	before := w.has()
+	before := w.describe()
 	w.delete()
-	if _, err := w.recover(t.Context(), at, api.Recovery{}); err != nil {
+	if _, err := w.recover(t.Context(), call, api.Recovery{}); err != nil {
 		t.Fatal(err)
 	}
-	w.same(before)
+	w.wantState(before)
 }
 
-func TestRecover_readerAtALogRowIsToldToReadASnapshot(t *testing.T) {
+func TestRecover_expiresFeedCursorAtLogEntry(t *testing.T) {
 	w := newWorld(t)
-	feed, want := events.New(w.Ledger), events.Want{Size: 1000, Logs: true}
-	page, err := feed.After(t.Context(), asOperator, directory.EventPosition{}, want)
+	feed, want := events.New(w.Ledger), events.ReadOptions{Size: 1000, Logs: true}
+	page, err := feed.ReadAfter(t.Context(), asOperator, directory.EventPosition{}, want)
 	if err != nil || page.Events[len(page.Events)-1].Log == nil {
 		t.Fatalf("the feed does not end with a row of a log: %v", err)
 	}
-	w.byProvider(&command.DeleteUser{ID: "bob"})
+	w.applyAsIdP(&command.DeleteUser{ID: "bob"})
 	w.delete()
 	w.restore(api.Recovery{})
-	if _, err := feed.After(t.Context(), asOperator, page.Next, want); directory.KindOf(err) != directory.KindGone {
+	if _, err := feed.ReadAfter(t.Context(), asOperator, page.Next, want); directory.KindOf(err) != directory.KindGone {
 		t.Errorf("reading on gives %v", err)
 	}
 }
 
 func TestDelete_copyHasNoOtherOrganization(t *testing.T) {
 	w := newWorld(t)
-	w.Must("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "marker", Name: "marker"}})
-	w.Must("other", &command.PutWebhook{ID: "theirs", WebhookFields: directory.WebhookFields{Name: "marker", URL: "https://app.example"}})
+	w.MustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "marker", Name: "marker"}})
+	w.MustApply("other", &command.PutWebhook{ID: "theirs", WebhookFields: directory.WebhookFields{Name: "marker", URL: "https://app.example"}})
 	w.delete()
-	content, err := os.ReadFile(w.copies()[0])
+	content, err := os.ReadFile(w.copyFiles()[0])
 	if err != nil || bytes.Contains(content, []byte("marker")) || !bytes.Contains(content, []byte("ann@acme.example")) {
 		t.Errorf("the copy has %q, %v", content, err)
 	}
@@ -109,11 +109,11 @@ func TestDelete_copyHasNoOtherOrganization(t *testing.T) {
 	}
 }
 
-func TestDelete_refusesWritesWhileTheCopyIsSaved(t *testing.T) {
+func TestDelete_rejectsWritesWhileTheCopyIsSaved(t *testing.T) {
 	w := newWorld(t)
 	var refusal error
 	w.Write = func(to io.Writer, view *state.View) error {
-		_, refusal = w.Service.Propose(context.Background(), asOperator, person("late", directory.SourceSCIM))
+		_, refusal = w.Service.Propose(context.Background(), asOperator, createUserCommand("late", directory.SourceSCIM))
 		return view.Snapshot(to)
 	}
 	if w.delete(); directory.KindOf(refusal) != directory.KindUnavailable {
@@ -127,7 +127,7 @@ func TestDelete_savesAgainIfTheFreezeExpired(t *testing.T) {
 	w.Write = func(to io.Writer, view *state.View) (err error) {
 		if saved++; saved == 1 {
 			w.Advance(time.Minute)
-			_, err = w.Service.Propose(context.Background(), asOperator, person("late", directory.SourceSCIM))
+			_, err = w.Service.Propose(context.Background(), asOperator, createUserCommand("late", directory.SourceSCIM))
 		}
 		return errors.Join(err, view.Snapshot(to))
 	}
@@ -140,7 +140,7 @@ func TestDelete_savesAgainIfTheFreezeExpired(t *testing.T) {
 func TestDelete_crashLeavesTheOrganizationUsable(t *testing.T) {
 	w := newWorld(t)
 	crash := func() {
-		w.Before(func(c command.Command) error {
+		w.BeforeApply(func(c command.Command) error {
 			if c.Payload.Kind() == command.KindDeleteOrganization {
 				return errors.New("the node has crashed")
 			}
@@ -149,11 +149,11 @@ func TestDelete_crashLeavesTheOrganizationUsable(t *testing.T) {
 		if err := w.Delete(t.Context(), asOperator); err == nil {
 			t.Fatal("no error")
 		}
-		w.Before(nil)
+		w.BeforeApply(nil)
 	}
 	crash()
 	w.Advance(time.Minute)
-	w.Must(acme, person("late", directory.SourceSCIM))
+	w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
 	crash()
 	w.delete()
 	if w.restore(api.Recovery{}); !w.user("late").Active {
@@ -161,10 +161,10 @@ func TestDelete_crashLeavesTheOrganizationUsable(t *testing.T) {
 	}
 }
 
-// quiet is a region that was restored from a backup.
-type quiet struct{ state.Viewer }
+// quietViewer is a region that was restored from a backup.
+type quietViewer struct{ state.Viewer }
 
-func (q quiet) View(ctx context.Context, f state.Freshness) (*state.View, error) {
+func (q quietViewer) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	view, err := q.Viewer.View(ctx, f)
 	if err != nil {
 		return nil, err
@@ -172,66 +172,66 @@ func (q quiet) View(ctx context.Context, f state.Freshness) (*state.View, error)
 	return view.WithQuiet(1), nil
 }
 
-func TestDelete_withoutACopyKeepsWhatWasDoneForSafety(t *testing.T) {
+func TestDelete_withoutACopyKeepsSecurityChanges(t *testing.T) {
 	for name, remove := range map[string]func(w *world){
 		"the copy fails": func(w *world) {
 			w.Write = func(io.Writer, *state.View) error { return errors.New("no space left") }
 			w.delete()
 		},
 		"quiet mode": func(w *world) {
-			w.Viewer = quiet{w.Ledger}
+			w.Viewer = quietViewer{w.Ledger}
 			w.delete()
 			w.Viewer = w.Ledger
 		},
 		"the copy has expired": func(w *world) {
 			w.delete()
-			if err := os.Remove(w.copies()[0]); err != nil {
+			if err := os.Remove(w.copyFiles()[0]); err != nil {
 				w.t.Fatal(err)
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			before, backup := w.has(), w.backup()
-			w.secure()
-			w.Must(acme, person("late", directory.SourceSCIM))
-			if remove(w); len(w.copies()) != 0 {
-				t.Errorf("there is %q", w.copies())
+			before, backup := w.describe(), w.backup()
+			w.tightenSecurity()
+			w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
+			if remove(w); len(w.copyFiles()) != 0 {
+				t.Errorf("there is %q", w.copyFiles())
 			}
 			if _, err := w.recover(t.Context(), asOperator, api.Recovery{}); err == nil {
 				t.Error("it was restored without a backup")
 			}
 			done := w.restore(api.Recovery{Backup: backup})
-			w.waits(done, "cat", "entra", "hook", "sign_in.require_sso", "token", "withheld_attributes:title")
+			w.wantHeldBack(done, "cat", "entra", "hook", "sign_in.require_sso", "token", "withheld_attributes:title")
 			for _, want := range []string{"group memberships", "connection https://login.example/1", "webhook App", "are missing: 1", "taken them over: 1"} {
 				if !strings.Contains(strings.Join(done.Doubts, "\n"), want) {
 					t.Errorf("no doubt about %q in %q", want, done.Doubts)
 				}
 			}
-			w.restore(api.Recovery{Backup: backup, Also: waiting(done)})
-			w.same(before)
+			w.restore(api.Recovery{Backup: backup, Also: heldBackIDs(done)})
+			w.wantState(before)
 		})
 	}
 }
 
-func TestDelete_atLevelNineDoubtsWhatItCannotKnow(t *testing.T) {
-	w := newWorldAt(t, command.NinthLevel)
+func TestDelete_atLevelNineHoldsBackUncertainItems(t *testing.T) {
+	w := newWorldAtLevel(t, command.NinthLevel)
 	w.changeWebhook(func(h *command.PutWebhook) { h.Attributes = []string{"title"} })
-	before, name := w.has(), w.backup()
-	if w.delete(); len(w.copies()) != 0 {
-		t.Errorf("there is %q", w.copies())
+	before, name := w.describe(), w.backup()
+	if w.delete(); len(w.copyFiles()) != 0 {
+		t.Errorf("there is %q", w.copyFiles())
 	}
 	done := w.restore(api.Recovery{Backup: name})
-	w.waits(done, "cat", "entra", "hook", "sign_in.require_sso", "withheld_attributes:title")
-	w.restore(api.Recovery{Backup: name, Also: waiting(done)})
-	w.same(before)
+	w.wantHeldBack(done, "cat", "entra", "hook", "sign_in.require_sso", "withheld_attributes:title")
+	w.restore(api.Recovery{Backup: name, Also: heldBackIDs(done)})
+	w.wantState(before)
 }
 
-func TestRecover_unreadableCopyIsNotPassedOver(t *testing.T) {
+func TestRecover_failsIfTheCopyIsUnreadable(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
 	w.delete()
-	if err := os.Truncate(w.copies()[0], 100); err != nil {
+	if err := os.Truncate(w.copyFiles()[0], 100); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := w.recover(t.Context(), asOperator, api.Recovery{Backup: name}); directory.KindOf(err) != directory.KindConflict || w.organization() != nil {
@@ -239,35 +239,35 @@ func TestRecover_unreadableCopyIsNotPassedOver(t *testing.T) {
 	}
 }
 
-func TestRecover_refusesTheBackupOfATestCopy(t *testing.T) {
+func TestRecover_rejectsTheBackupOfATestCopy(t *testing.T) {
 	w := newWorld(t)
 	original, o := w.view(), w.organization()
-	arrive := func(scope state.Scope, why directory.ArrivalKind) {
-		w.Must(acme, &command.DeleteOrganization{})
+	arrive := func(scope state.Scope, kind directory.ArrivalKind) {
+		w.MustApply(acme, &command.DeleteOrganization{})
 		parts, err := move.Parts(original, o, scope, func(id directory.PartID, content []byte) error {
-			w.Must(acme, &command.StagePart{ID: id, Content: string(content)})
+			w.MustApply(acme, &command.StagePart{ID: id, Content: string(content)})
 			return nil
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.Must(acme, &command.Arrive{Why: why, Parts: parts})
+		w.MustApply(acme, &command.Arrive{Why: kind, Parts: parts})
 	}
 	arrive(0, directory.ArrivalCopied)
 	name := w.backup()
 	w.restore(api.Recovery{Backup: name})
-	arrive(state.Whole, directory.ArrivalMoved)
-	refused := func(when string) {
+	arrive(state.FullScope, directory.ArrivalMoved)
+	wantConflict := func(when string) {
 		if _, err := w.recover(t.Context(), asOperator, api.Recovery{Backup: name, Exactly: true}); directory.KindOf(err) != directory.KindConflict {
 			t.Errorf("%s: %v", when, err)
 		}
 	}
-	refused("live")
+	wantConflict("live")
 	w.delete()
-	refused("deleted")
+	wantConflict("deleted")
 	w.restore(api.Recovery{})
-	w.Must(acme, &command.DeleteOrganization{})
-	refused("deleted without a copy")
+	w.MustApply(acme, &command.DeleteOrganization{})
+	wantConflict("deleted without a copy")
 }
 
 func TestDelete_warnsWhyThereIsNoCopy(t *testing.T) {
@@ -280,10 +280,10 @@ func TestDelete_warnsWhyThereIsNoCopy(t *testing.T) {
 	}
 }
 
-func TestRecover_expiredCopyAsksForABackup(t *testing.T) {
+func TestRecover_requiresABackupIfTheCopyExpired(t *testing.T) {
 	w := newWorld(t)
 	w.delete()
-	if err := os.Remove(w.copies()[0]); err != nil {
+	if err := os.Remove(w.copyFiles()[0]); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := w.recover(t.Context(), asOperator, api.Recovery{}); err == nil || !strings.Contains(err.Error(), "name a backup") {
@@ -291,33 +291,33 @@ func TestRecover_expiredCopyAsksForABackup(t *testing.T) {
 	}
 }
 
-func TestRecover_namesARoleThatWasDeletedAfterTheOrganization(t *testing.T) {
+func TestRecover_reportsARoleThatWasDeletedAfterTheOrganization(t *testing.T) {
 	w := newWorld(t)
-	w.Must("", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})
-	w.Must(acme, &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: "auditor"}, {User: "cat", Role: "auditor"}}})
+	w.MustApply("", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})
+	w.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: "auditor"}, {User: "cat", Role: "auditor"}}})
 	w.delete()
-	w.Must("", &command.DeleteRole{ID: "auditor"})
+	w.MustApply("", &command.DeleteRole{ID: "auditor"})
 	if steps := w.restore(api.Recovery{}).Steps; len(steps) != 2 || steps[1].ID != "auditor" || steps[1].Outcome != outcomeSkipped {
 		t.Errorf("the steps are %+v", steps)
 	}
 }
 
-func TestRecover_earlierCopyDoesNotBringBackAnErasedPerson(t *testing.T) {
+func TestRecover_earlierCopyDoesNotRestoreAnErasedPerson(t *testing.T) {
 	for _, withCopy := range []bool{false, true} {
 		w := newWorld(t)
 		w.delete()
 		earlier := w.restore(api.Recovery{}).Backup.Name
-		w.Must(acme, &command.MoveUser{ID: "ann", UserFields: person("annie", directory.SourceInvited).UserFields})
-		w.Must(acme, &command.DeleteUser{ID: "ann"})
-		w.Must(acme, &command.EraseUser{ID: "ann"})
+		w.MustApply(acme, &command.MoveUser{ID: "ann", UserFields: createUserCommand("annie", directory.SourceInvited).UserFields})
+		w.MustApply(acme, &command.DeleteUser{ID: "ann"})
+		w.MustApply(acme, &command.EraseUser{ID: "ann"})
 		if withCopy {
 			w.delete()
 		} else {
-			w.Must(acme, &command.DeleteOrganization{})
+			w.MustApply(acme, &command.DeleteOrganization{})
 		}
 		w.restore(api.Recovery{Backup: earlier, Also: []string{"ann"}})
 		var archive bytes.Buffer
-		if err := w.view().Archive(&archive, w.organization(), state.Whole); err != nil {
+		if err := w.view().Archive(&archive, w.organization(), state.FullScope); err != nil {
 			t.Fatal(err)
 		}
 		for _, address := range []string{"ann@acme.example", "annie@acme.example"} {

@@ -44,61 +44,61 @@ func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
 
 // undelete brings a deleted organization back from its copy, or from the backup if there is none. If there is not enough time for all
 // parts of it, it counts the remaining ones, and the view has no organization yet.
-func (r *recovery) undelete(ctx, reading context.Context, then side, now *state.View) (*state.View, error) {
+func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *state.View) (*state.View, error) {
 	id := then.Record().ID
-	if refusal := now.Move(id).Refusal(); refusal != nil {
+	if refusal := now.Move(id).CheckWritable(); refusal != nil {
 		return nil, refusal
 	}
 	tombstone := now.Tombstone(id)
-	saved, ok, err := r.openCopy(reading, then, tombstone)
+	saved, ok, err := r.openCopy(readCtx, then, tombstone)
 	if err != nil {
 		return nil, err
 	}
 	r.extendDeadline()
 	if ok {
-		if err := sameOrigin(then.Organization, saved.Organization); err != nil {
+		if err := checkSameOrigin(then.Organization, saved.Organization); err != nil {
 			return nil, err
 		}
 		r.copy = tombstone.Copy
-		fork, o := saved.region.Draft(saved.Organization)
-		return r.arrive(ctx, fork, o, now)
+		fork, o := saved.region.ForkOrganization(saved.Organization)
+		return r.recreate(ctx, fork, o, now)
 	}
 	if len(r.Parts) > 0 {
 		return nil, directory.Errorf(directory.KindInvalid, "parts", "a deleted organization comes back whole, not in part")
 	}
-	if err := mayStandIn(then, tombstone); err != nil {
+	if err := checkBackupUsable(then, tombstone); err != nil {
 		return nil, err
 	}
 	r.WithoutUndo = true // A deleted organization has nothing to lose.
-	fork, o := then.region.Draft(then.Organization)
-	r.done.Doubts = withoutRevoked(fork, o, tombstone, now)
-	return r.arrive(ctx, fork, o, now)
+	fork, o := then.region.ForkOrganization(then.Organization)
+	r.result.Doubts = applyTombstone(fork, o, tombstone, now)
+	return r.recreate(ctx, fork, o, now)
 }
 
 // openCopy returns the copy of a deleted organization, unless none was saved or it has expired. Other failures are errors: continuing
 // without a copy that still exists would lose data.
-func (r *recovery) openCopy(ctx context.Context, then side, t *directory.Tombstone) (saved side, ok bool, err error) {
-	file, ok := r.service.Backups.CopyNamed(t.Copy)
+func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tombstone) (saved orgView, ok bool, err error) {
+	file, ok := r.service.Backups.ParseCopyName(t.Copy)
 	if !ok {
-		return side{}, false, nil
+		return orgView{}, false, nil
 	}
-	if saved = then; file.Name != r.done.Backup.Name {
+	if saved = then; file.Name != r.result.Backup.Name {
 		saved, err = r.service.open(ctx, file, string(t.Organization))
 	}
 	switch kind := directory.KindOf(err); {
 	case kind == directory.KindNotFound:
-		return side{}, false, nil
+		return orgView{}, false, nil
 	case kind == directory.KindConflict, err == nil && saved.region.Seq() < t.Frozen:
-		return side{}, false, directory.Errorf(directory.KindConflict, "backup",
+		return orgView{}, false, directory.Errorf(directory.KindConflict, "backup",
 			"%s, the copy of the deleted organization, cannot be read; try again, or move the file away to restore without it", file.Name)
 	}
 	return saved, err == nil, err
 }
 
-// arrive creates the organization from a draft, in one command.
-func (r *recovery) arrive(ctx context.Context, fork *state.State, o *state.Organization, now *state.View) (*state.View, error) {
+// recreate creates the organization from a draft, in one command.
+func (r *recovery) recreate(ctx context.Context, fork *state.State, o *state.Organization, now *state.View) (*state.View, error) {
 	id := o.Record().ID
-	lost, missing := withoutTaken(fork, o, now), withoutMissing(fork, o, now)
+	lost, missing := dropConflicts(fork, o, now), dropMissingRolesAndPlan(fork, o, now)
 	orphans := keysOfRevokedCreators(fork, id, now)
 	for _, key := range orphans {
 		if !slices.Contains(r.Also, string(key.ID)) {
@@ -107,60 +107,60 @@ func (r *recovery) arrive(ctx context.Context, fork *state.State, o *state.Organ
 	}
 	for _, webhook := range slices.Collect(fork.WebhooksOf(id)) {
 		next := *webhook
-		next.Cursor = move.Behind
+		next.Cursor = move.StaleCursor
 		state.Webhooks.Put(fork, &next)
 	}
-	made := fork.Publish()
-	if err := made.CheckOrganization(o); err != nil {
+	draftView := fork.Publish()
+	if err := draftView.CheckOrganization(o); err != nil {
 		return nil, err
 	}
-	parts, err := move.Parts(made, o, state.Whole, func(part directory.PartID, content []byte) (err error) {
+	parts, err := move.Parts(draftView, o, state.FullScope, func(part directory.PartID, content []byte) (err error) {
 		switch _, staged := now.Part(id, part); {
 		case staged:
-		case !r.preview && r.late():
-			r.done.Left++
+		case !r.preview && r.isPastDeadline():
+			r.result.Left++
 		default:
 			now, err = r.commit(ctx, now, &command.StagePart{ID: part, Content: string(content)})
 		}
 		return err
 	})
-	if err != nil || r.done.Left > 0 {
+	if err != nil || r.result.Left > 0 {
 		return now, err
 	}
 	here := directory.Cluster{Region: directory.Region{ID: now.Identity().Region}, ID: now.Identity().Cluster}
 	if now, err = r.commit(ctx, now, &command.Arrive{Why: directory.ArrivalRestored, From: here, Parts: parts}); err != nil {
 		return nil, err
 	}
-	r.done.Done++
+	r.result.Done++
 	for user := range o.AllUsers() {
 		if user.Active {
-			r.done.Gain++
+			r.result.Gain++
 		}
 	}
-	r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: string(id), Name: o.Record().Slug, Widens: true, Fields: []api.RecoveryField{
-		{Field: "deleted", Current: "true", New: "false"}, {Field: "active_users", Current: "0", New: strconv.Itoa(r.done.Gain)},
+	r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: string(id), Name: o.Record().Slug, Widens: true, Fields: []api.RecoveryField{
+		{Field: "deleted", Current: "true", New: "false"}, {Field: "active_users", Current: "0", New: strconv.Itoa(r.result.Gain)},
 	}}, outcomeDone, "")
 	for _, name := range lost {
-		r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: name, Name: name}, outcomeRefused, "another organization has this name now")
+		r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: name, Name: name}, outcomeRefused, "another organization has this name now")
 	}
 	for _, key := range orphans {
-		step := api.RecoveryStep{Part: "credentials", Change: returns, ID: string(key.ID), Name: key.Name, Widens: true, Fields: []api.RecoveryField{
+		step := api.RecoveryStep{Part: "credentials", Change: changeRestore, ID: string(key.ID), Name: key.Name, Widens: true, Fields: []api.RecoveryField{
 			{Field: "rights", New: strings.Join(key.Rights, ", ")},
 		}}
 		if slices.Contains(r.Also, step.ID) {
-			r.note(step, outcomeDone, "")
+			r.recordStep(step, outcomeDone, "")
 		} else {
-			r.note(step, outcomeWaits, "the key that created it was revoked after the deletion")
+			r.recordStep(step, outcomeHeldBack, "the key that created it was revoked after the deletion")
 		}
 	}
 	for _, name := range missing {
-		r.note(api.RecoveryStep{Part: "settings", Change: returns, ID: name, Name: name}, outcomeSkipped, "the region no longer has this role or plan")
+		r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: name, Name: name}, outcomeSkipped, "the region no longer has this role or plan")
 	}
 	return now, nil
 }
 
-// sameOrigin refuses the backup of a test copy for its original, and the reverse. The two have the same ids.
-func sameOrigin(then, now *state.Organization) error {
+// checkSameOrigin refuses the backup of a test copy for its original, and the reverse. The two have the same ids.
+func checkSameOrigin(then, now *state.Organization) error {
 	if then.IsTestCopy() != now.IsTestCopy() {
 		return directory.Errorf(directory.KindConflict, "backup", "a test copy and its original cannot be restored from each other; name a newer backup")
 	}
@@ -172,12 +172,12 @@ const (
 	restoredSlug = "-restored"
 )
 
-// withoutTaken removes from a backup what other organizations have taken since. It returns the affected slug, domains, reference id
+// dropConflicts removes from a backup what other organizations have taken since. It returns the affected slug, domains, reference id
 // and client ids.
-func withoutTaken(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
+func dropConflicts(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {
-		lost, record.Slug = append(lost, record.Slug), directory.Cut(record.Slug, maxSlug-len(restoredSlug))+restoredSlug
+		lost, record.Slug = append(lost, record.Slug), directory.Truncate(record.Slug, maxSlug-len(restoredSlug))+restoredSlug
 	}
 	record.Domains = slices.DeleteFunc(slices.Clone(record.Domains), func(domain string) bool {
 		_, taken := now.OrganizationByDomain(domain)
@@ -198,15 +198,15 @@ func withoutTaken(fork *state.State, o *state.Organization, now *state.View) (lo
 		}
 	}
 	for _, request := range slices.Collect(o.ConnectionRequests()) {
-		if _, there := o.Connection(request.Connection); !there && request.State == directory.ConnectionRequestActive {
+		if _, ok := o.Connection(request.Connection); !ok && request.State == directory.ConnectionRequestActive {
 			state.ConnectionRequests.Delete(o, request)
 		}
 	}
 	return lost
 }
 
-// withoutMissing removes from a backup the plan and the roles that the region no longer has, and returns their names.
-func withoutMissing(fork *state.State, o *state.Organization, now *state.View) (missing []string) {
+// dropMissingRolesAndPlan removes from a backup the plan and the roles that the region no longer has, and returns their names.
+func dropMissingRolesAndPlan(fork *state.State, o *state.Organization, now *state.View) (missing []string) {
 	if record := *o.Record(); !now.Settings().HasPlan(record.Plan) {
 		missing, record.Plan = append(missing, record.Plan), ""
 		fork.PutOrganization(&record)
@@ -223,7 +223,7 @@ func withoutMissing(fork *state.State, o *state.Organization, now *state.View) (
 			fork.DropGrant(o, grant)
 		}
 	}
-	if rules := usable(o.Rules().Settings(), side{o, now}); !rules.Same(o.Rules().Settings()) {
+	if rules := dropInvalidMappings(o.Rules().Settings(), orgView{o, now}); !rules.Equivalent(o.Rules().Settings()) {
 		rules.Version = fork.NextSeq()
 		o.PutAccess(&rules)
 	}

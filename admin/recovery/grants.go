@@ -18,13 +18,13 @@ func (p *planner) restoreGrants() {
 				continue
 			}
 			// The ledger would replace a grant that stands for groups, which may give more.
-			if converted, ok := p.find(p.now, user, grant, true); ok && converted.Role.Rank() >= grant.Role.Rank() {
+			if converted, ok := p.findGrant(p.now, user, grant, true); ok && converted.Role.Rank() >= grant.Role.Rank() {
 				continue
 			}
-			if current, ok := p.find(p.now, user, grant, false); !ok {
-				p.putGrant(returns, user, grant, !grant.Override)
-			} else if exceeds(grant, current) {
-				p.putGrant(changes, user, grant, true)
+			if current, ok := p.findGrant(p.now, user, grant, false); !ok {
+				p.putGrant(changeRestore, user, grant, !grant.Override)
+			} else if grantExceeds(grant, current) {
+				p.putGrant(changeRevert, user, grant, true)
 			}
 		}
 	}
@@ -34,15 +34,15 @@ func (p *planner) restoreGrants() {
 func (p *planner) removeGrants() {
 	for user := range p.now.AllUsers() {
 		for _, grant := range slices.Backward(slices.Collect(p.now.GrantsOf(user.Number))) {
-			current, ok := p.find(p.now, user, grant, false)
+			current, ok := p.findGrant(p.now, user, grant, false)
 			if !ok || grant.Converted {
 				continue
 			}
 			if old, ok := p.grantInBackup(user, current); !ok {
 				drop := &command.ChangeGrants{Drop: []command.Grant{grantCommand(user, current)}}
-				p.take(grantStep(goes, p.now, user, current, drop))
+				p.applyStep(grantStep(changeRemove, p.now, user, current, drop))
 			} else if old.Role != current.Role || old.Expires != current.Expires {
-				p.putGrant(changes, user, old, exceeds(old, current))
+				p.putGrant(changeRevert, user, old, grantExceeds(old, current))
 			}
 		}
 	}
@@ -54,23 +54,23 @@ func (p *planner) grantInBackup(user *directory.User, current *directory.Grant) 
 	if old == nil {
 		return nil, false
 	}
-	if grant, ok := p.find(p.then, old, current, false); ok {
+	if grant, ok := p.findGrant(p.then, old, current, false); ok {
 		return grant, true
 	}
 	// The current grant may have replaced one that stood for groups. Access that was restored from a loss must not become permanent.
-	grant, ok := p.find(p.then, old, current, true)
-	_, stays := p.find(p.now, user, current, true)
+	grant, ok := p.findGrant(p.then, old, current, true)
+	_, stays := p.findGrant(p.now, user, current, true)
 	return grant, ok && !stays && grant.Loss == 0 && old.Source == user.Source && grant.Role.Rank() <= current.Role.Rank()
 }
 
-// find returns a user's grant with the same target as another one, unless it has expired by now.
-func (p *planner) find(at side, user *directory.User, like *directory.Grant, converted bool) (*directory.Grant, bool) {
-	grant, ok := at.Grant(&directory.Grant{User: user.Number, Team: like.Team, Override: like.Override, Role: like.Role, Converted: converted})
+// findGrant returns a user's grant with the same target as another one, unless it has expired by now.
+func (p *planner) findGrant(org orgView, user *directory.User, like *directory.Grant, converted bool) (*directory.Grant, bool) {
+	grant, ok := org.Grant(&directory.Grant{User: user.Number, Team: like.Team, Override: like.Override, Role: like.Role, Converted: converted})
 	return grant, ok && !grant.Expired(p.now.region.At())
 }
 
-// exceeds reports whether a grant gives a higher role than another one with the same target, or the same role for longer.
-func exceeds(a, b *directory.Grant) bool {
+// grantExceeds reports whether a grant gives a higher role than another one with the same target, or the same role for longer.
+func grantExceeds(a, b *directory.Grant) bool {
 	if a.Role != b.Role {
 		return a.Role.Rank() > b.Role.Rank()
 	}
@@ -80,7 +80,7 @@ func exceeds(a, b *directory.Grant) bool {
 func (p *planner) putGrant(change string, user *directory.User, grant *directory.Grant, widens bool) {
 	s := grantStep(change, p.then, user, grant, &command.ChangeGrants{Put: []command.Grant{grantCommand(user, grant)}})
 	s.Widens = widens
-	p.take(s)
+	p.applyStep(s)
 }
 
 func grantCommand(user *directory.User, g *directory.Grant) command.Grant {
@@ -88,19 +88,19 @@ func grantCommand(user *directory.User, g *directory.Grant) command.Grant {
 }
 
 // grantStep names the grant's team as it is called in source.
-func grantStep(change string, source side, user *directory.User, grant *directory.Grant, payload command.Payload) step {
+func grantStep(change string, source orgView, user *directory.User, grant *directory.Grant, payload command.Payload) step {
 	name, field := user.UserName+": "+string(grant.Role), "role"
 	if grant.Team != "" {
 		name, field = name+" of "+source.TeamName(grant.Team), "team_role"
 	}
 	s := newStep(change, user.ID, name, payload)
-	s.widens = gains(user.ID)
-	return s.showing(func(at side) []value {
-		g := orZero(at.Grant(&directory.Grant{User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role}))
+	s.widens = gainsAccess(user.ID)
+	return s.withFields(func(org orgView) []fieldValue {
+		g := orZero(org.Grant(&directory.Grant{User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role}))
 		expires := ""
 		if g.Expires != 0 {
 			expires = g.Expires.UTC().Format(time.RFC3339)
 		}
-		return []value{shown(field, string(g.Role)), shown("expires_at", expires)}
+		return []fieldValue{visibleField(field, string(g.Role)), visibleField("expires_at", expires)}
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-var asOperator = api.At{Organization: string(acme), Caller: api.Caller{Actor: "operator"}}
+var asOperator = api.Call{Organization: string(acme), Caller: api.Caller{Actor: "operator"}}
 
 // restore previews a recovery and runs it. It checks that the preview changed nothing and was right, and that no step was refused.
 func (w *world) restore(in api.Recovery) api.Recovered {
@@ -41,10 +41,10 @@ func (w *world) undo(done api.Recovered) api.Recovered {
 	return w.restore(api.Recovery{Backup: done.Undo, Exactly: true, Also: done.UndoAlso})
 }
 
-// waiting returns the ids of the steps that wait to be chosen, sorted.
-func waiting(done api.Recovered) (ids []string) {
+// heldBackIDs returns the ids of the steps that wait to be chosen, sorted.
+func heldBackIDs(done api.Recovered) (ids []string) {
 	for _, step := range done.Steps {
-		if step.Outcome == outcomeWaits {
+		if step.Outcome == outcomeHeldBack {
 			ids = append(ids, step.ID)
 		}
 	}
@@ -52,15 +52,15 @@ func waiting(done api.Recovered) (ids []string) {
 	return ids
 }
 
-func (w *world) waits(done api.Recovered, want ...string) {
+func (w *world) wantHeldBack(done api.Recovered, want ...string) {
 	w.t.Helper()
-	if got := waiting(done); !slices.Equal(got, want) {
+	if got := heldBackIDs(done); !slices.Equal(got, want) {
 		w.t.Errorf("waiting steps are %q, want %q", got, want)
 	}
 }
 
-// fieldsIn describes the fields of the steps with an id.
-func fieldsIn(done api.Recovered, id string) string {
+// describeFields describes the fields of the steps with an id.
+func describeFields(done api.Recovered, id string) string {
 	var fields []string
 	for _, step := range done.Steps {
 		if step.ID != id {
@@ -76,9 +76,9 @@ func fieldsIn(done api.Recovered, id string) string {
 	return strings.Join(fields, "; ")
 }
 
-func (w *world) byProvider(p command.Payload) {
+func (w *world) applyAsIdP(p command.Payload) {
 	w.t.Helper()
-	if _, err := w.Put(w.t.Context(), command.Command{Organization: acme, Actor: "token:token", Payload: p}); err != nil {
+	if _, err := w.ProposeCommand(w.t.Context(), command.Command{Organization: acme, Actor: "token:token", Payload: p}); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -98,7 +98,7 @@ func (w *world) user(id directory.ResourceID) *directory.User {
 }
 
 func (w *world) role(id directory.ResourceID) directory.RoleID {
-	return accessOf(side{w.organization(), w.view()}, id).Role
+	return accessOf(orgView{w.organization(), w.view()}, id).Role
 }
 
 func (w *world) connection() *directory.Connection {
@@ -110,34 +110,34 @@ func (w *world) webhook() *directory.Webhook { return orZero(w.view().Webhook(ac
 func (w *world) changeSettings(change func(*settings)) {
 	next := w.organization().Record().OrganizationFields
 	change(&next)
-	w.Must(acme, &command.UpdateOrganization{OrganizationFields: command.OrganizationFields(next)})
+	w.MustApply(acme, &command.UpdateOrganization{OrganizationFields: command.OrganizationFields(next)})
 }
 
 func (w *world) changeConnection(change func(*command.PutConnection)) {
 	next := connectionFields(w.connection())
 	change(&next)
-	w.Must(acme, &next)
+	w.MustApply(acme, &next)
 }
 
 func (w *world) changeWebhook(change func(*command.PutWebhook)) {
 	next := webhookFields(w.webhook())
 	next.ExpectVersion = w.webhook().Version
 	change(&next)
-	w.Must(acme, &next)
+	w.MustApply(acme, &next)
 }
 
-// titled returns a user's fields with a title and a state.
-func titled(id directory.ResourceID, title string, active bool) command.UserFields {
-	fields := person(id, directory.SourceSCIM).UserFields
+// fieldsWithTitle returns a user's fields with a title and a state.
+func fieldsWithTitle(id directory.ResourceID, title string, active bool) command.UserFields {
+	fields := createUserCommand(id, directory.SourceSCIM).UserFields
 	fields.Active, fields.Attributes = active, fmt.Sprintf(`{"userName":%q,"title":%q,"active":%t}`, fields.UserName, title, active)
 	return fields
 }
 
-// secure does one thing of each kind for safety.
-func (w *world) secure() {
+// tightenSecurity does one thing of each kind for safety.
+func (w *world) tightenSecurity() {
 	w.changeConnection(func(c *command.PutConnection) { c.Enabled = false })
 	w.changeWebhook(func(h *command.PutWebhook) { h.Secret = []byte("rotated") })
 	w.changeSettings(func(s *settings) { s.Withheld, s.SignIn.RequireSSO = []string{"title"}, true })
-	w.Must(acme, &command.MoveUser{ID: "cat", UserFields: person("kitty", directory.SourceInvited).UserFields})
-	w.Must(acme, &command.RevokeToken{ID: "token"})
+	w.MustApply(acme, &command.MoveUser{ID: "cat", UserFields: createUserCommand("kitty", directory.SourceInvited).UserFields})
+	w.MustApply(acme, &command.RevokeToken{ID: "token"})
 }

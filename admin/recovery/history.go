@@ -45,8 +45,8 @@ func wasSet(row *directory.AuditRow, field string) bool {
 	return slices.ContainsFunc(row.Changes, func(c directory.AuditChange) bool { return c.Field == field && c.Old == "true" })
 }
 
-// activatedManually returns the users whose last activation since the backup was not the identity provider's.
-func (p *planner) activatedManually() map[directory.ResourceID]bool {
+// manuallyActivatedUsers returns the users whose last activation since the backup was not the identity provider's.
+func (p *planner) manuallyActivatedUsers() map[directory.ResourceID]bool {
 	last := make(map[directory.ResourceID]uint64)
 	for row := range p.auditSinceBackup() { // The audit log has no changes of the identity provider.
 		if row.Event == "user.changed" && slices.Contains(row.Changes, directory.AuditChange{Field: "active", Old: "false", New: "true"}) {
@@ -54,7 +54,7 @@ func (p *planner) activatedManually() map[directory.ResourceID]bool {
 		}
 	}
 	for event := range p.now.Events(directory.EventPosition{Seq: p.then.region.Seq()}) {
-		if event.Kind == directory.UserActivated && directory.ByProvider(event.Actor) && event.Seq > last[event.ID] {
+		if event.Kind == directory.UserActivated && directory.IsProviderActor(event.Actor) && event.Seq > last[event.ID] {
 			delete(last, event.ID)
 		}
 	}
@@ -65,9 +65,9 @@ func (p *planner) activatedManually() map[directory.ResourceID]bool {
 	return activated
 }
 
-// restoredAfterProvider returns the users who were restored since the backup after a deletion that was not manual. If such a user is deleted
+// usersRestoredAfterIdPDeletion returns the users who were restored since the backup after a deletion that was not manual. If such a user is deleted
 // again, as by an undo, the first deletion still counts.
-func (p *planner) restoredAfterProvider() map[directory.ResourceID]bool {
+func (p *planner) usersRestoredAfterIdPDeletion() map[directory.ResourceID]bool {
 	restored := make(map[directory.ResourceID]bool)
 	for row := range p.auditSinceBackup() {
 		id := directory.ResourceID(row.Subject)
@@ -78,13 +78,13 @@ func (p *planner) restoredAfterProvider() map[directory.ResourceID]bool {
 	return restored
 }
 
-// endedByProvider returns the addresses of the users whom the identity provider deactivated or deleted since the backup.
-func (p *planner) endedByProvider() map[string]bool {
-	ended := make(map[string]bool)
+// deprovisionedAddresses returns the addresses of the users whom the identity provider deactivated or deleted since the backup.
+func (p *planner) deprovisionedAddresses() map[string]bool {
+	addresses := make(map[string]bool)
 	add := func(user *directory.User, seq uint64) {
 		if user.Source == directory.SourceSCIM && seq > p.then.region.Seq() {
 			for _, address := range addressesOf(user) {
-				ended[address] = true
+				addresses[address] = true
 			}
 		}
 	}
@@ -96,7 +96,7 @@ func (p *planner) endedByProvider() map[string]bool {
 	for deleted := range p.now.DeletedUsers() {
 		add(deleted.User, deleted.Seq)
 	}
-	return ended
+	return addresses
 }
 
 // erasedSinceBackup reports whether a user with an address was erased after the backup.

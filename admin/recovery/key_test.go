@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestRecover_keyKeepsItsRightsAndItsCreator(t *testing.T) {
+func TestRecover_apiKeyKeepsItsPermissionsAndCreator(t *testing.T) {
 	w := newWorld(t)
 	for i, id := range []directory.KeyID{"existing", "new"} {
 		fields := directory.KeyFields{
@@ -22,12 +22,12 @@ func TestRecover_keyKeepsItsRightsAndItsCreator(t *testing.T) {
 		}
 	}
 	name := w.backup()
-	w.Must(acme, &command.DeleteKey{ID: "existing"})
-	w.Must(acme, &command.DeleteKey{ID: "new"})
+	w.MustApply(acme, &command.DeleteKey{ID: "existing"})
+	w.MustApply(acme, &command.DeleteKey{ID: "new"})
 	w.run(w.recover, api.Recovery{Backup: name, Also: []string{"existing", "new"}})
 	for id, changesOwners := range map[directory.KeyID]bool{"existing": true, "new": false} {
 		key, ok := w.view().Key(acme, id)
-		if !ok || slices.Contains(key.EffectiveRights(), "owners:write") != changesOwners || w.view().CreatorsOf(key)[0] != "user:cat" {
+		if !ok || slices.Contains(key.EffectivePermissions(), "owners:write") != changesOwners || w.view().CreatorsOf(key)[0] != "user:cat" {
 			t.Errorf("key %s came back as %+v", id, key)
 		}
 	}

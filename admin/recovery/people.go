@@ -8,76 +8,76 @@ import (
 	"domicile/fsm/directory"
 )
 
-// restorePeople restores manually deleted people, while the ledger still keeps them, and the data of invited people.
-func (p *planner) restorePeople() {
-	ended, recalled := p.endedByProvider(), p.restoredAfterProvider()
+// restoreUsers restores manually deleted people, while the ledger still keeps them, and the data of invited people.
+func (p *planner) restoreUsers() {
+	deprovisioned, restoredBefore := p.deprovisionedAddresses(), p.usersRestoredAfterIdPDeletion()
 	for old := range p.then.AllUsers() {
 		if deleted, ok := p.now.DeletedUser(old.ID); ok && !deleted.Expired(p.now.region.At()) {
-			p.restoreDeleted(deleted, ended, recalled[old.ID])
+			p.restoreDeletedUser(deleted, deprovisioned, restoredBefore[old.ID])
 		}
 		if current, ok := p.now.User(old.ID); ok && old.Active && !current.Active {
-			p.take(userStep(changes, current, replace(current, current, true)).onlyIfChosen("this user was deactivated"))
+			p.applyStep(userStep(changeRevert, current, replaceUserCommand(current, current, true)).requireOptIn("this user was deactivated"))
 		}
 		if current, ok := p.now.User(old.ID); ok && current.Source == directory.SourceInvited {
-			p.restoreInvited(old, current)
+			p.restoreInvitedUser(old, current)
 		}
 	}
 }
 
-// restoreDeleted decides by the record of the deletion. The backup does not know who managed the user in the end.
-func (p *planner) restoreDeleted(deleted *directory.DeletedUser, ended map[string]bool, recalled bool) {
+// restoreDeletedUser decides by the record of the deletion. The backup does not know who managed the user in the end.
+func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovisioned map[string]bool, restoredBefore bool) {
 	user := deleted.User
-	s := userStep(returns, user, &command.RestoreUser{ID: user.ID})
+	s := userStep(changeRestore, user, &command.RestoreUser{ID: user.ID})
 	switch {
-	case user.Source == directory.SourceSCIM || directory.ByProvider(deleted.Actor):
-		s = s.onlyIfChosen("the identity provider deleted this user")
-	case deleted.Actor == "" || recalled:
-		s = s.onlyIfChosen("the identity provider may have deleted this user")
-	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return ended[address] }):
-		s = s.onlyIfChosen("the identity provider deactivated or deleted a user with this address")
+	case user.Source == directory.SourceSCIM || directory.IsProviderActor(deleted.Actor):
+		s = s.requireOptIn("the identity provider deleted this user")
+	case deleted.Actor == "" || restoredBefore:
+		s = s.requireOptIn("the identity provider may have deleted this user")
+	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return deprovisioned[address] }):
+		s = s.requireOptIn("the identity provider deactivated or deleted a user with this address")
 	case slices.ContainsFunc(addressesOf(user), p.erasedSinceBackup): // Nothing tells any more who deleted that user.
-		s = s.onlyIfChosen("a user with this address was erased")
+		s = s.requireOptIn("a user with this address was erased")
 	}
-	p.take(s)
+	p.applyStep(s)
 }
 
-func (p *planner) restoreInvited(old, current *directory.User) {
-	const moved = "this user has another address now"
+func (p *planner) restoreInvitedUser(old, current *directory.User) {
+	const reasonAddressChanged = "this user has another address now"
 	switch {
 	case old.UserNameKey != current.UserNameKey:
 		move := &command.MoveUser{ID: old.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(old).WithActive(current.Active)}
-		p.take(userStep(changes, old, move).onlyIfChosen(moved))
+		p.applyStep(userStep(changeRevert, old, move).requireOptIn(reasonAddressChanged))
 	case old.Source != directory.SourceInvited: // The identity provider may have changed the data before the user was converted.
 	case !slices.Equal(old.Emails, current.Emails):
-		p.take(userStep(changes, old, replace(current, old, current.Active)).onlyIfChosen(moved))
+		p.applyStep(userStep(changeRevert, old, replaceUserCommand(current, old, current.Active)).requireOptIn(reasonAddressChanged))
 	case directory.WithActive(old.Attributes.Text(), current.Active) != current.Attributes.Text():
-		p.take(userStep(changes, old, replace(current, old, current.Active)))
+		p.applyStep(userStep(changeRevert, old, replaceUserCommand(current, old, current.Active)))
 	}
 }
 
-// removePeople takes back what was done manually since the backup: activations, restores and invitations.
-func (p *planner) removePeople() {
-	activated := p.activatedManually()
+// removeUsers takes back what was done manually since the backup: activations, restores and invitations.
+func (p *planner) removeUsers() {
+	activated := p.manuallyActivatedUsers()
 	for user := range p.now.AllUsers() {
 		old, deleted := p.userInBackup(user.ID)
 		if old != nil && !old.Active && user.Active && (activated[user.ID] || user.Source != directory.SourceSCIM) {
-			p.take(userStep(changes, user, replace(user, user, false)))
+			p.applyStep(userStep(changeRevert, user, replaceUserCommand(user, user, false)))
 		}
 		current, ok := p.now.User(user.ID)
 		if !ok || old != nil && !deleted || current.Source == directory.SourceRoot {
 			continue
 		}
 		if deleted && current.Source == directory.SourceInvited { // A later restore of the user must find the data that was deleted.
-			p.restoreInvited(old, current)
+			p.restoreInvitedUser(old, current)
 			if current, ok = p.now.User(user.ID); !ok {
 				continue
 			}
 		}
-		s := userStep(goes, current, &command.DeleteUser{ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.atTenthLevel()})
+		s := userStep(changeRemove, current, &command.DeleteUser{ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.atTenthLevel()})
 		if !deleted && current.Source != directory.SourceInvited { // An identity provider cannot restore a deleted user.
-			s = s.onlyIfChosen("this user came from the identity provider")
+			s = s.requireOptIn("this user came from the identity provider")
 		}
-		p.take(s)
+		p.applyStep(s)
 	}
 }
 
@@ -99,10 +99,10 @@ func addressesOf(user *directory.User) []string {
 // userStep shows the user's access before and after. Attributes are never shown, because the organization may withhold them.
 func userStep(change string, user *directory.User, payload command.Payload) step {
 	s := newStep(change, user.ID, user.UserName, payload)
-	s.widens = gains(user.ID)
+	s.widens = gainsAccess(user.ID)
 	_, replaces := payload.(*command.ReplaceUser)
-	return s.showing(func(at side) []value {
-		access := accessOf(at, user.ID)
+	return s.withFields(func(org orgView) []fieldValue {
+		access := accessOf(org, user.ID)
 		var roles, teams []string
 		for _, role := range access.Roles {
 			roles = append(roles, string(role))
@@ -110,25 +110,25 @@ func userStep(change string, user *directory.User, payload command.Payload) step
 		for _, team := range access.Teams {
 			teams = append(teams, fmt.Sprintf("%s (%s)", team.Name, team.Role))
 		}
-		values := []value{shown("role", string(access.Role)), shown("roles", roles...), shown("teams", teams...)}
+		values := []fieldValue{visibleField("role", string(access.Role)), visibleField("roles", roles...), visibleField("teams", teams...)}
 		if replaces {
-			values = append(values, hidden("attributes", directory.WithActive(orZero(at.User(user.ID)).Attributes.Text(), true)))
+			values = append(values, hiddenField("attributes", directory.WithActive(orZero(org.User(user.ID)).Attributes.Text(), true)))
 		}
 		return values
 	})
 }
 
-func accessOf(at side, id directory.ResourceID) directory.Access {
-	user, ok := at.User(id)
+func accessOf(org orgView, id directory.ResourceID) directory.Access {
+	user, ok := org.User(id)
 	if !ok {
 		return directory.Access{}
 	}
-	return at.Access(user, at.region.At())
+	return org.Access(user, org.region.At())
 }
 
-// gains returns a function that reports whether a user has a role or a team after a step, and not before.
-func gains(id directory.ResourceID) func(before, after side) bool {
-	return func(before, after side) bool {
+// gainsAccess returns a function that reports whether a user has a role or a team after a step, and not before.
+func gainsAccess(id directory.ResourceID) func(before, after orgView) bool {
+	return func(before, after orgView) bool {
 		had, has := accessOf(before, id), accessOf(after, id)
 		newRole := func(role directory.RoleID) bool { return !slices.Contains(had.Roles, role) }
 		newTeam := func(team directory.TeamAccess) bool {
@@ -138,7 +138,7 @@ func gains(id directory.ResourceID) func(before, after side) bool {
 	}
 }
 
-// replace gives the current user the data of another version of it, and a state.
-func replace(current, data *directory.User, active bool) command.Payload {
+// replaceUserCommand gives the current user the data of another version of it, and a state.
+func replaceUserCommand(current, data *directory.User, active bool) command.Payload {
 	return &command.ReplaceUser{ID: current.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(data).WithActive(active)}
 }

@@ -12,8 +12,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// side is an organization at one time, and the region around it.
-type side struct {
+// orgView is an organization at one time, and the region around it.
+type orgView struct {
 	*state.Organization
 	region *state.View
 }
@@ -21,10 +21,10 @@ type side struct {
 // planner finds the steps from an organization's current state to that of a backup. It decides on each step from the state after the
 // previous one, and the commands expect the versions that it saw, so it never overwrites a concurrent change.
 type planner struct {
-	then, now side
+	then, now orgView
 	parts     []string // none: all
 	exactly   bool
-	apply     func(now side, s step) side // takes a step or not, and returns the state after it
+	apply     func(now orgView, s step) orgView // takes a step or not, and returns the state after it
 
 	part string
 }
@@ -38,9 +38,9 @@ var parts = []struct {
 	{"brand", (*planner).restoreBrand, (*planner).removeBrand},
 	{"credentials", (*planner).restoreCredentials, (*planner).removeCredentials},
 	{"schemas", (*planner).restoreSchemas, (*planner).removeSchemas},
-	{"people", (*planner).restorePeople, (*planner).removePeople},
+	{"people", (*planner).restoreUsers, (*planner).removeUsers},
 	{"teams", (*planner).restoreTeams, (*planner).removeTeams},
-	{"rules", (*planner).restoreRules, nil},
+	{"rules", (*planner).restoreMappings, nil},
 	{"roles", (*planner).restoreGrants, (*planner).removeGrants},
 	{"domains", (*planner).restoreDomains, (*planner).removeDomains},
 	{"sign-in", (*planner).restoreConnections, (*planner).removeConnections},
@@ -65,7 +65,7 @@ func (p *planner) wants(part string) bool { return len(p.parts) == 0 || slices.C
 
 func (p *planner) atTenthLevel() bool { return p.now.region.Level() >= command.TenthLevel }
 
-func (p *planner) take(s step) {
+func (p *planner) applyStep(s step) {
 	s.Part = p.part
 	p.now = p.apply(p.now, s)
 }
@@ -74,15 +74,15 @@ func (p *planner) restoreBrand() {
 	switch {
 	case p.then.Brand().Version == 0:
 	case p.now.Brand().Version == 0:
-		p.putBrand(returns)
+		p.putBrand(changeRestore)
 	default:
-		p.putBrand(changes)
+		p.putBrand(changeRevert)
 	}
 }
 
 func (p *planner) removeBrand() {
 	if p.then.Brand().Version == 0 {
-		p.putBrand(goes)
+		p.putBrand(changeRemove)
 	}
 }
 
@@ -92,9 +92,9 @@ func (p *planner) putBrand(change string) {
 		return
 	}
 	put := &command.PutBrand{ExpectVersion: current.Version, BrandFields: old.BrandFields}
-	p.take(newStep(change, "brand", cmp.Or(old.Name, current.Name, p.now.Record().Name), put).showing(func(at side) []value {
-		b := at.Brand()
-		return []value{shown("name", b.Name), shown("color", b.Color), shown("support_url", b.Support), hidden("logo", b.Logo)}
+	p.applyStep(newStep(change, "brand", cmp.Or(old.Name, current.Name, p.now.Record().Name), put).withFields(func(org orgView) []fieldValue {
+		b := org.Brand()
+		return []fieldValue{visibleField("name", b.Name), visibleField("color", b.Color), visibleField("support_url", b.Support), hiddenField("logo", b.Logo)}
 	}))
 }
 
@@ -104,66 +104,66 @@ func (p *planner) restoreSchemas() {
 		if current.Document == old.Document {
 			continue
 		}
-		s := newStep(changes, old.URN, old.URN, &command.PutSchema{
+		s := newStep(changeRevert, old.URN, old.URN, &command.PutSchema{
 			URN: old.URN, ExpectVersion: current.Version, Resource: old.Resource, Document: old.Document,
 		})
 		if current.Version == 0 {
-			s.Change = returns
+			s.Change = changeRestore
 		}
 		// The ledger would refuse this from level 10 on. It is no failure: the schema has more than the backup.
-		if refusal := directory.SchemaGrows(current.Document, old.Document); refusal != nil {
+		if refusal := directory.ValidateSchemaChange(current.Document, old.Document); refusal != nil {
 			s.payload, s.Why = nil, refusal.Detail
 		}
-		p.take(s.showing(schemaValues(old.URN)))
+		p.applyStep(s.withFields(schemaValues(old.URN)))
 	}
 }
 
 func (p *planner) removeSchemas() {
 	for current := range p.now.Schemas() {
 		if _, existed := p.then.Schema(current.URN); !existed {
-			p.take(newStep(goes, current.URN, current.URN, &command.DeleteSchema{URN: current.URN}).showing(schemaValues(current.URN)))
+			p.applyStep(newStep(changeRemove, current.URN, current.URN, &command.DeleteSchema{URN: current.URN}).withFields(schemaValues(current.URN)))
 		}
 	}
 }
 
-func schemaValues(urn string) func(side) []value {
-	return func(at side) []value {
-		document := orZero(at.Schema(urn)).Document
+func schemaValues(urn string) func(orgView) []fieldValue {
+	return func(org orgView) []fieldValue {
+		document := orZero(org.Schema(urn)).Document
 		var names []string
 		if parsed, err := schema.ParseExtension([]byte(document)); err == nil {
 			for _, attribute := range parsed.Attributes {
 				names = append(names, attribute.Name)
 			}
 		}
-		return []value{shown("attributes", names...), hidden("schema", document)}
+		return []fieldValue{visibleField("attributes", names...), hiddenField("schema", document)}
 	}
 }
 
 // restoreTeams restores manually created teams. The others follow their groups.
 func (p *planner) restoreTeams() {
-	for old := range p.then.KeptTeamsFromName("") {
-		current, exists := p.now.KeptTeam(old.ID)
-		if madeByGroup(p.then, old.ID) || madeByGroup(p.now, old.ID) || exists && current.TeamFields == old.TeamFields {
+	for old := range p.then.StoredTeamsFromName("") {
+		current, exists := p.now.StoredTeam(old.ID)
+		if isDerivedFromGroup(p.then, old.ID) || isDerivedFromGroup(p.now, old.ID) || exists && current.TeamFields == old.TeamFields {
 			continue
 		}
-		s := newStep(changes, old.ID, old.Name, &command.PutTeam{
+		s := newStep(changeRevert, old.ID, old.Name, &command.PutTeam{
 			ID: old.ID, ExpectVersion: orZero(current, exists).Version, TeamFields: old.TeamFields, NameKey: old.NameKey,
 			ShareName: p.atTenthLevel() && !p.nameTakenSinceBackup(old),
 		})
 		if !exists {
-			s.Change = returns
+			s.Change = changeRestore
 		}
 		if !exists && !p.wants("roles") && len(slices.Collect(p.then.GrantsIn(old.ID))) > 0 {
 			s.remark = "without its members, which belong to the part roles"
 		}
-		p.take(s.showing(teamValues(old.ID)))
+		p.applyStep(s.withFields(teamValues(old.ID)))
 	}
 }
 
 // nameTakenSinceBackup reports whether somebody has given a team's name to another team since the backup.
 func (p *planner) nameTakenSinceBackup(team *directory.Team) bool {
-	for other := range p.now.KeptTeamsNamed(team.NameKey) {
-		if !madeByGroup(p.now, other.ID) && directory.Fold(p.then.TeamName(other.ID)) != team.NameKey {
+	for other := range p.now.StoredTeamsByName(team.NameKey) {
+		if !isDerivedFromGroup(p.now, other.ID) && directory.Fold(p.then.TeamName(other.ID)) != team.NameKey {
 			return true
 		}
 	}
@@ -171,50 +171,52 @@ func (p *planner) nameTakenSinceBackup(team *directory.Team) bool {
 }
 
 func (p *planner) removeTeams() {
-	for current := range p.now.KeptTeamsFromName("") {
-		if _, existed := p.then.KeptTeam(current.ID); !existed && !madeByGroup(p.then, current.ID) && !madeByGroup(p.now, current.ID) {
-			p.take(newStep(goes, current.ID, current.Name, &command.DeleteTeam{ID: current.ID}).showing(teamValues(current.ID)))
+	for current := range p.now.StoredTeamsFromName("") {
+		if _, existed := p.then.StoredTeam(current.ID); !existed && !isDerivedFromGroup(p.then, current.ID) && !isDerivedFromGroup(p.now, current.ID) {
+			p.applyStep(newStep(changeRemove, current.ID, current.Name, &command.DeleteTeam{ID: current.ID}).withFields(teamValues(current.ID)))
 		}
 	}
 }
 
-func teamValues(id directory.TeamID) func(side) []value {
-	return func(at side) []value { return []value{shown("name", orZero(at.KeptTeam(id)).Name)} }
+func teamValues(id directory.TeamID) func(orgView) []fieldValue {
+	return func(org orgView) []fieldValue {
+		return []fieldValue{visibleField("name", orZero(org.StoredTeam(id)).Name)}
+	}
 }
 
-func madeByGroup(at side, team directory.TeamID) bool {
-	group, ok := at.GroupOfTeam(team)
-	return ok && at.Rules().Makes(group)
+func isDerivedFromGroup(org orgView, team directory.TeamID) bool {
+	group, ok := org.GroupOfTeam(team)
+	return ok && org.Rules().HasAutoTeam(group)
 }
 
-func (p *planner) restoreRules() {
-	old, current := usable(p.then.Rules().Settings(), p.now), p.now.Rules().Settings()
-	if old.Same(current) {
+func (p *planner) restoreMappings() {
+	old, current := dropInvalidMappings(p.then.Rules().Settings(), p.now), p.now.Rules().Settings()
+	if old.Equivalent(current) {
 		return
 	}
-	s := newStep(changes, "rules", "what groups lead to", &command.PutAccess{ExpectVersion: current.Version, Settings: old})
+	s := newStep(changeRevert, "rules", "what groups lead to", &command.PutAccess{ExpectVersion: current.Version, Settings: old})
 	s.Widens = old.OwnerByGroup && !current.OwnerByGroup
-	s.widens = func(before, after side) bool {
-		return access.Compare(before.Organization, after.Organization, access.Ask{Now: after.region.At()}).Gain > 0
+	s.widens = func(before, after orgView) bool {
+		return access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.At()}).Gain > 0
 	}
-	p.take(s.showing(func(at side) []value { // The audit log has only the rules of the active mode.
-		settings := at.Rules().Settings()
+	p.applyStep(s.withFields(func(org orgView) []fieldValue { // The audit log has only the rules of the active mode.
+		settings := org.Rules().Settings()
 		if old.Mode == directory.AccessManual {
-			return []value{hidden("auto", fmt.Sprint(settings.Auto))}
+			return []fieldValue{hiddenField("auto", fmt.Sprint(settings.Auto))}
 		}
-		return []value{hidden("manual", fmt.Sprint(settings.Manual))}
+		return []fieldValue{hiddenField("manual", fmt.Sprint(settings.Manual))}
 	}))
 }
 
-// usable drops the rules that refer to a role or team that no longer exists, so that the rest can be applied.
-func usable(old *directory.AccessSettings, now side) directory.AccessSettings {
+// dropInvalidMappings drops the rules that refer to a role or team that no longer exists, so that the rest can be applied.
+func dropInvalidMappings(old *directory.AccessSettings, now orgView) directory.AccessSettings {
 	next := *old
-	for _, in := range []*directory.AccessRules{&next.Auto, &next.Manual} {
-		in.Roles = slices.DeleteFunc(slices.Clone(in.Roles), func(m directory.GroupRole) bool { return !now.region.HasRole(m.Role) })
+	for _, rules := range []*directory.AccessRules{&next.Auto, &next.Manual} {
+		rules.Roles = slices.DeleteFunc(slices.Clone(rules.Roles), func(m directory.GroupRole) bool { return !now.region.HasRole(m.Role) })
 	}
 	next.Manual.Teams = slices.DeleteFunc(slices.Clone(next.Manual.Teams), func(m directory.GroupTeam) bool {
-		_, there := now.KeptTeam(m.Team)
-		return !there
+		_, ok := now.StoredTeam(m.Team)
+		return !ok
 	})
 	return next
 }

@@ -30,20 +30,20 @@ type world struct {
 	t *testing.T
 	*fsmtest.Ledger
 	*Service
-	place backup.Directory
-	taken int
+	backupDir   backup.Directory
+	backupCount int
 }
 
-func newWorld(t *testing.T) *world { return newWorldAt(t, command.MaxLevel) }
+func newWorld(t *testing.T) *world { return newWorldAtLevel(t, command.MaxLevel) }
 
-func newWorldAt(t *testing.T, level uint64) *world {
-	home := state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
-	w := &world{t: t, Ledger: fsmtest.New(t, home, level), place: backup.Directory{Path: t.TempDir(), AnyDisk: true}}
+func newWorldAtLevel(t *testing.T, level uint64) *world {
+	identity := state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
+	w := &world{t: t, Ledger: fsmtest.New(t, identity, level), backupDir: backup.Directory{Path: t.TempDir(), AllowLocalDisk: true}}
 	view, err := w.Ledger.View(t.Context(), state.Confirmed())
 	if err != nil {
 		t.Fatal(err)
 	}
-	store := &backup.Store{Place: w.place, Identity: seal.Identity{Region: view.Identity().Region, Cluster: view.Identity().Cluster}, Open: func(r io.Reader) (io.Reader, error) { return r, nil }}
+	store := &backup.Store{Location: w.backupDir, Identity: seal.Identity{Region: view.Identity().Region, Cluster: view.Identity().Cluster}, Open: func(r io.Reader) (io.Reader, error) { return r, nil }}
 	w.Service = &Service{Ledger: ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger, Try: fsm.DryRun}, Backups: store, Now: w.Clock.Now}
 	w.Logger = slog.New(slog.DiscardHandler)
 	w.Stop(time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC))
@@ -53,7 +53,7 @@ func newWorldAt(t *testing.T, level uint64) *world {
 	}
 	for _, p := range []command.Payload{
 		&command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, SCIM: directory.SCIMActive}},
-		person("ann", directory.SourceInvited), person("bob", directory.SourceSCIM), person("cat", directory.SourceInvited),
+		createUserCommand("ann", directory.SourceInvited), createUserCommand("bob", directory.SourceSCIM), createUserCommand("cat", directory.SourceInvited),
 		&command.PutBrand{BrandFields: directory.BrandFields{Name: "Harbour", Logo: "<svg/>"}},
 		&command.PutSchema{URN: "urn:acme:badge", Resource: "User", Document: `{"id":"urn:acme:badge"}`},
 		&command.CreateGroup{ID: "devs", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "Devs", DisplayNameKey: "devs", Attributes: "{}"}, Members: []directory.ResourceID{"bob"}},
@@ -68,12 +68,12 @@ func newWorldAt(t *testing.T, level uint64) *world {
 		&command.CreateToken{Tokens: []command.NewToken{{ID: "token", Hash: directory.Hash{1}, Name: "Entra"}}},
 		&command.CreateSCIMClient{ID: "client", Name: "Okta", SecretHash: directory.Hash{2}},
 	} {
-		w.Must(acme, p)
+		w.MustApply(acme, p)
 	}
 	return w
 }
 
-func person(id directory.ResourceID, source directory.Source) *command.CreateUser {
+func createUserCommand(id directory.ResourceID, source directory.Source) *command.CreateUser {
 	name := string(id) + "@acme.example"
 	return &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
 		Active: true, UserName: name, UserNameKey: name, Emails: []string{name}, Attributes: fmt.Sprintf(`{"userName":%q,"active":true}`, name),
@@ -83,9 +83,9 @@ func person(id directory.ResourceID, source directory.Source) *command.CreateUse
 // backup takes a backup and returns its name.
 func (w *world) backup() string {
 	w.t.Helper()
-	w.taken++
-	name := fmt.Sprintf("%s-20261223T%02d0000Z.backup", w.view().Identity().Region, w.taken)
-	f, err := w.place.Create(w.t.Context(), name)
+	w.backupCount++
+	name := fmt.Sprintf("%s-20261223T%02d0000Z.backup", w.view().Identity().Region, w.backupCount)
+	f, err := w.backupDir.Create(w.t.Context(), name)
 	if err == nil {
 		err = w.view().Snapshot(f)
 	}
@@ -106,8 +106,8 @@ func (w *world) view() *state.View {
 	return view
 }
 
-// has lists what the organization has, but for versions and times.
-func (w *world) has() (all []string) {
+// describe lists what the organization has, but for versions and times.
+func (w *world) describe() (all []string) {
 	view := w.view()
 	o, _ := view.Organization(acme)
 	add := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
@@ -149,29 +149,29 @@ func (w *world) has() (all []string) {
 	return all
 }
 
-func (w *world) run(do func(context.Context, api.At, api.Recovery) (api.Recovered, error), in api.Recovery) api.Recovered {
+func (w *world) run(do func(context.Context, api.Call, api.Recovery) (api.Recovered, error), in api.Recovery) api.Recovered {
 	w.t.Helper()
-	done, err := do(w.t.Context(), api.At{Organization: string(acme), Caller: api.Caller{Actor: "operator"}}, in)
+	done, err := do(w.t.Context(), api.Call{Organization: string(acme), Caller: api.Caller{Actor: "operator"}}, in)
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	return done
 }
 
-func (w *world) same(want []string) {
+func (w *world) wantState(want []string) {
 	w.t.Helper()
 	if err := w.view().Check(); err != nil {
 		w.t.Error(err)
 	}
-	if got := w.has(); !slices.Equal(got, want) {
+	if got := w.describe(); !slices.Equal(got, want) {
 		w.t.Errorf("the organization has\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
 
-// ruin deletes and changes all that somebody can by hand.
-func (w *world) ruin() {
+// damage deletes and changes all that somebody can by hand.
+func (w *world) damage() {
 	for _, p := range []command.Payload{
-		&command.PutAccess{ExpectVersion: w.rules(), Settings: directory.AccessSettings{}},
+		&command.PutAccess{ExpectVersion: w.mappingsVersion(), Settings: directory.AccessSettings{}},
 		&command.ChangeGrants{Drop: []command.Grant{{User: "cat", Role: directory.RoleOwner}}},
 		&command.DeleteTeam{ID: "support"}, &command.DeleteUser{ID: "ann"}, &command.DeleteSchema{URN: "urn:acme:badge"},
 		&command.DeleteDomain{Name: "acme.test"}, &command.DeleteConnection{ID: "entra"}, &command.DeleteWebhook{ID: "hook"},
@@ -179,54 +179,54 @@ func (w *world) ruin() {
 		&command.RevokeToken{ID: "token"}, &command.DeleteSCIMClient{ID: "client"},
 		&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Emca", Domains: []string{"acme.example"}, SCIM: directory.SCIMActive}},
 	} {
-		w.Must(acme, p)
+		w.MustApply(acme, p)
 	}
 }
 
-func (w *world) rules() uint64 { return w.organization().Rules().Settings().Version }
+func (w *world) mappingsVersion() uint64 { return w.organization().Rules().Settings().Version }
 
 // Manual deletions and changes are undone; revoked credentials are restored only if they are chosen.
-func TestRecover(t *testing.T) {
+func TestRecover_revertsManualChanges(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.has(), w.backup()
-	w.ruin()
-	ruined := w.has()
+	before, name := w.describe(), w.backup()
+	w.damage()
+	ruined := w.describe()
 	preview := w.run(w.preview, api.Recovery{Backup: name})
-	w.same(ruined)
+	w.wantState(ruined)
 	done := w.run(w.recover, api.Recovery{Backup: name, Also: []string{"token", "client"}})
-	w.same(before)
+	w.wantState(before)
 	if preview.Done != done.Done-2 || preview.Gain != done.Gain || done.Gain != 3 || done.Left != 0 {
 		t.Errorf("the preview was %+v, and then came %+v", preview, done)
 	}
-	if again := w.run(w.recover, api.Recovery{Backup: name}); again.Done != 0 || len(again.Steps) != 0 {
-		t.Errorf("a second time did %+v", again)
+	if second := w.run(w.recover, api.Recovery{Backup: name}); second.Done != 0 || len(second.Steps) != 0 {
+		t.Errorf("a second time did %+v", second)
 	}
 }
 
 // A recovery is undone by the backup that was taken before it.
-func TestRecover_undone(t *testing.T) {
+func TestRecover_canBeUndone(t *testing.T) {
 	w := newWorld(t)
 	first := w.backup()
-	w.ruin()
-	ruined := w.has()
+	w.damage()
+	ruined := w.describe()
 	done := w.run(w.recover, api.Recovery{Backup: first})
-	restored := w.has()
+	restored := w.describe()
 	undone := w.run(w.recover, api.Recovery{Backup: done.Undo, Exactly: true})
-	w.same(ruined)
+	w.wantState(ruined)
 	w.run(w.recover, api.Recovery{Backup: undone.Undo, Exactly: true})
-	w.same(restored)
+	w.wantState(restored)
 }
 
-func TestRecover_needsItsUndo(t *testing.T) {
+func TestRecover_failsIfTheUndoBackupFails(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	w.ruin()
-	ruined := w.has()
+	w.damage()
+	ruined := w.describe()
 	w.Take = func(context.Context, io.WriteCloser) error { return errors.New("no space left") }
-	if _, err := w.recover(t.Context(), api.At{Organization: string(acme)}, api.Recovery{Backup: name}); directory.KindOf(err) != directory.KindConflict {
+	if _, err := w.recover(t.Context(), api.Call{Organization: string(acme)}, api.Recovery{Backup: name}); directory.KindOf(err) != directory.KindConflict {
 		t.Errorf("without room for a backup: %v", err)
 	}
-	w.same(ruined)
+	w.wantState(ruined)
 	if done := w.run(w.recover, api.Recovery{Backup: name, WithoutUndo: true}); done.Done == 0 || done.Undo != "" {
 		t.Errorf("without undo: %+v", done)
 	}
@@ -235,56 +235,56 @@ func TestRecover_needsItsUndo(t *testing.T) {
 // Credentials revoked between the backup and the deletion of the organization are restored only if they are chosen.
 func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 	w := newWorld(t)
-	before, name := w.has(), w.backup()
+	before, name := w.describe(), w.backup()
 	ann, _ := w.organization().User("ann")
 	for _, p := range []command.Payload{
 		&command.ReplaceUser{ID: "ann", UserFields: command.FieldsOf(ann).WithActive(false)}, &command.DeleteUser{ID: "bob"},
 		&command.RevokeToken{ID: "token"}, &command.DeleteSCIMClient{ID: "client"},
 	} {
-		w.Must(acme, p)
+		w.MustApply(acme, p)
 	}
-	w.Must(acme, &command.DeleteUser{ID: "cat"}) // Without a copy, nobody knows that this was done manually.
-	revoked := w.has()
-	w.Must(acme, &command.DeleteOrganization{})
+	w.MustApply(acme, &command.DeleteUser{ID: "cat"}) // Without a copy, nobody knows that this was done manually.
+	revoked := w.describe()
+	w.MustApply(acme, &command.DeleteOrganization{})
 	w.run(w.recover, api.Recovery{Backup: name})
-	w.same(revoked)
+	w.wantState(revoked)
 	w.run(w.recover, api.Recovery{Backup: name, Also: []string{"ann", "bob", "cat", "token", "client"}})
-	w.same(before)
+	w.wantState(before)
 }
 
-func TestRecover_deletedOrganizationKeepsOutFormerKeyHolders(t *testing.T) {
+func TestRecover_deletedOrganizationDropsFormerRootAndBreakGlassAccounts(t *testing.T) {
 	w := newWorld(t)
 	fields := command.OrganizationFields(w.organization().Record().OrganizationFields)
 	fields.RootEmail, fields.BreakGlass = "old@acme.example", []string{"fired@acme.example", "stays@acme.example"}
-	w.Must(acme, &command.UpdateOrganization{OrganizationFields: fields})
-	w.Must(acme, &command.PutRecovery{Email: fields.RootEmail, Handle: "old", Hashes: []directory.Hash{{9}}})
+	w.MustApply(acme, &command.UpdateOrganization{OrganizationFields: fields})
+	w.MustApply(acme, &command.PutRecovery{Email: fields.RootEmail, Handle: "old", Hashes: []directory.Hash{{9}}})
 	name := w.backup()
 	fields.RootEmail, fields.BreakGlass, fields.Suspended = "new@acme.example", fields.BreakGlass[1:], true
-	w.Must(acme, &command.UpdateOrganization{OrganizationFields: fields})
-	w.Must(acme, person("late", directory.SourceSCIM))
+	w.MustApply(acme, &command.UpdateOrganization{OrganizationFields: fields})
+	w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
 	late, _ := w.organization().User("late")
-	w.Must(acme, &command.DeleteOrganization{})
-	said := fmt.Sprint(w.run(w.recover, api.Recovery{Backup: name}).Doubts)
+	w.MustApply(acme, &command.DeleteOrganization{})
+	warnings := fmt.Sprint(w.run(w.recover, api.Recovery{Backup: name}).Doubts)
 	if org := w.organization().Record(); org.RootEmail != "" || !slices.Equal(org.BreakGlass, fields.BreakGlass) || !org.Suspended {
 		t.Errorf("it came back as %+v", org)
 	}
-	if !strings.Contains(said, "root user was replaced") || !strings.Contains(said, "added after the backup are missing: 1") {
-		t.Errorf("it says %s", said)
+	if !strings.Contains(warnings, "root user was replaced") || !strings.Contains(warnings, "added after the backup are missing: 1") {
+		t.Errorf("it says %s", warnings)
 	}
-	w.Must(acme, person("next", directory.SourceSCIM))
+	w.MustApply(acme, createUserCommand("next", directory.SourceSCIM))
 	if next, _ := w.organization().User("next"); next.Number <= late.Number {
 		t.Error("a number was given out twice")
 	}
 }
 
 // A large organization takes several requests, and is not there before the last one.
-func TestRecover_deletedOrganizationInParts(t *testing.T) {
+func TestRecover_largeDeletedOrganizationTakesSeveralRequests(t *testing.T) {
 	w := newWorld(t)
 	for i := range 3000 {
-		w.Must(acme, person(directory.ResourceID(fmt.Sprint("user-", i)), directory.SourceSCIM))
+		w.MustApply(acme, createUserCommand(directory.ResourceID(fmt.Sprint("user-", i)), directory.SourceSCIM))
 	}
-	before, name, now := w.has(), w.backup(), w.Clock.Now()
-	w.Must(acme, &command.DeleteOrganization{})
+	before, name, now := w.describe(), w.backup(), w.Clock.Now()
+	w.MustApply(acme, &command.DeleteOrganization{})
 	w.Service.Now = func() time.Time { now = now.Add(requestTimeout / 3); return now }
 	requests := 1
 	for ; w.run(w.recover, api.Recovery{Backup: name}).Left > 0; requests++ {
@@ -292,20 +292,20 @@ func TestRecover_deletedOrganizationInParts(t *testing.T) {
 			t.Fatalf("after %d requests it is there in part, or gets no further", requests)
 		}
 	}
-	if w.same(before); requests == 1 {
+	if w.wantState(before); requests == 1 {
 		t.Error("one request was enough")
 	}
 }
 
 // Changes of the identity provider stay, and so does anything that somebody else has taken since.
-func TestRecover_leavesOthers(t *testing.T) {
+func TestRecover_keepsChangesByIdPAndOtherOrganizations(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	w.Must(acme, &command.DeleteUser{ID: "bob"})
-	w.Must(acme, &command.DeleteUser{ID: "cat", Erase: true})
-	w.Must(acme, &command.DeleteConnection{ID: "entra"})
-	w.Must("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other", Name: "Other"}})
-	w.Must("other", &command.PutConnection{ID: "theirs", Issuer: "https://login.example/1", ClientID: "client", Enabled: true})
+	w.MustApply(acme, &command.DeleteUser{ID: "bob"})
+	w.MustApply(acme, &command.DeleteUser{ID: "cat", Erase: true})
+	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
+	w.MustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other", Name: "Other"}})
+	w.MustApply("other", &command.PutConnection{ID: "theirs", Issuer: "https://login.example/1", ClientID: "client", Enabled: true})
 	done := w.run(w.recover, api.Recovery{Backup: name})
 	outcomes := map[string]string{}
 	for _, step := range done.Steps {
@@ -320,56 +320,56 @@ func TestRecover_leavesOthers(t *testing.T) {
 }
 
 // An organization that was deleted comes back with its ids and credentials, and without those who were erased before.
-func TestRecover_deletedOrganization(t *testing.T) {
+func TestRecover_restoresDeletedOrganization(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	w.Must(acme, &command.DeleteUser{ID: "cat", Erase: true})
-	before := w.has()
-	w.Must(acme, &command.DeleteOrganization{})
-	w.Must("thief", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "thief", Name: "Thief", Domains: []string{"acme.example"}}})
+	w.MustApply(acme, &command.DeleteUser{ID: "cat", Erase: true})
+	before := w.describe()
+	w.MustApply(acme, &command.DeleteOrganization{})
+	w.MustApply("thief", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "thief", Name: "Thief", Domains: []string{"acme.example"}}})
 	in := api.Recovery{Backup: name}
-	at := api.At{Organization: "acme", Caller: api.Caller{Actor: "operator"}}
-	preview, err := w.preview(t.Context(), at, in)
-	if _, there := w.view().Organization(acme); err != nil || there {
+	call := api.Call{Organization: "acme", Caller: api.Caller{Actor: "operator"}}
+	preview, err := w.preview(t.Context(), call, in)
+	if _, exists := w.view().Organization(acme); err != nil || exists {
 		t.Fatalf("the preview made it, or says %v", err)
 	}
-	done, err := w.recover(t.Context(), at, in)
+	done, err := w.recover(t.Context(), call, in)
 	if err != nil || done.Done != preview.Done || done.Done == 0 {
 		t.Fatalf("%+v and %v, after a preview of %+v", done, err, preview)
 	}
 	for i, line := range before { // the domain is somebody else's now
 		before[i] = strings.Replace(line, "Domains:[acme.example]", "Domains:[]", 1)
 	}
-	w.same(before)
+	w.wantState(before)
 }
 
 // Once an organization is back, what is taken from it stays away, like from any other.
-func TestRecover_deletedOrganizationOnce(t *testing.T) {
+func TestRecover_secondRestoreKeepsLaterRevocations(t *testing.T) {
 	w := newWorld(t)
-	w.Must(acme, &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
-	w.Must(acme, &command.CreateUser{ID: "guest", Source: directory.SourceInvited, UserFields: person("guest", directory.SourceInvited).UserFields,
+	w.MustApply(acme, &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
+	w.MustApply(acme, &command.CreateUser{ID: "guest", Source: directory.SourceInvited, UserFields: createUserCommand("guest", directory.SourceInvited).UserFields,
 		Invitation: command.Invitation{Expires: directory.Time(w.Clock.Now().Add(time.Hour).UnixMicro())}})
 	settings := *w.organization().Rules().Settings()
 	settings.Manual.Roles = []directory.GroupRole{{Group: "devs", Role: "billing"}}
-	w.Must(acme, &command.PutAccess{ExpectVersion: w.rules(), Settings: settings})
+	w.MustApply(acme, &command.PutAccess{ExpectVersion: w.mappingsVersion(), Settings: settings})
 	invitation, _ := w.organization().Invitation("guest")
 	name := w.backup()
-	w.Must(acme, &command.DeleteOrganization{})
-	w.Must("", &command.DeleteRole{ID: "billing"})
+	w.MustApply(acme, &command.DeleteOrganization{})
+	w.MustApply("", &command.DeleteRole{ID: "billing"})
 	w.run(w.recover, api.Recovery{Backup: name})
-	if again, open := w.organization().Invitation("guest"); !open || again.Expires != invitation.Expires {
-		t.Errorf("the invitation is %+v", again)
+	if restored, open := w.organization().Invitation("guest"); !open || restored.Expires != invitation.Expires {
+		t.Errorf("the invitation is %+v", restored)
 	}
 	if rules := w.organization().Rules().Settings(); rules.Mode != directory.AccessManual || len(rules.Manual.Teams) != 1 || len(rules.Manual.Roles) != 0 {
 		t.Errorf("the rules are %+v", rules)
 	}
-	w.Must(acme, &command.RevokeToken{ID: "token"})
-	w.Must(acme, &command.DeleteUser{ID: "bob"})
+	w.MustApply(acme, &command.RevokeToken{ID: "token"})
+	w.MustApply(acme, &command.DeleteUser{ID: "bob"})
 	w.run(w.recover, api.Recovery{Backup: name})
-	if _, back := w.organization().Token("token"); back {
+	if _, ok := w.organization().Token("token"); ok {
 		t.Error("a revoked token came back")
 	}
-	if _, back := w.organization().User("bob"); back {
+	if _, ok := w.organization().User("bob"); ok {
 		t.Error("whom the identity provider deleted came back")
 	}
 }
@@ -379,29 +379,29 @@ func (w *world) organization() *state.Organization {
 	return o
 }
 
-func TestRecover_refuses(t *testing.T) {
+func TestRecover_rejectsUnknownBackupOrOrganization(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	at := api.At{Organization: string(acme)}
-	w.Must("new", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "new", Name: "New"}})
-	for what, test := range map[string]struct {
-		at     api.At
+	call := api.Call{Organization: string(acme)}
+	w.MustApply("new", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "new", Name: "New"}})
+	for caseName, test := range map[string]struct {
+		call   api.Call
 		backup string
 		want   directory.Kind
 	}{
-		"no such backup":         {at, "us-20200101T000000Z.backup", directory.KindNotFound},
-		"another file":           {at, "../domicile-backups.json", directory.KindNotFound},
-		"a time before all":      {at, "2020-01-01T00:00:00Z", directory.KindNotFound},
-		"no such organization":   {api.At{Organization: "nobody"}, name, directory.KindNotFound},
-		"an organization since":  {api.At{Organization: "new"}, name, directory.KindNotFound},
-		"the last before a time": {at, "2026-12-24T00:00:00Z", 0},
+		"no such backup":         {call, "us-20200101T000000Z.backup", directory.KindNotFound},
+		"another file":           {call, "../domicile-backups.json", directory.KindNotFound},
+		"a time before all":      {call, "2020-01-01T00:00:00Z", directory.KindNotFound},
+		"no such organization":   {api.Call{Organization: "nobody"}, name, directory.KindNotFound},
+		"an organization since":  {api.Call{Organization: "new"}, name, directory.KindNotFound},
+		"the last before a time": {call, "2026-12-24T00:00:00Z", 0},
 	} {
-		if _, err := w.recover(t.Context(), test.at, api.Recovery{Backup: test.backup}); directory.KindOf(err) != test.want && (err != nil || test.want != 0) {
-			t.Errorf("%s: %v", what, err)
+		if _, err := w.recover(t.Context(), test.call, api.Recovery{Backup: test.backup}); directory.KindOf(err) != test.want && (err != nil || test.want != 0) {
+			t.Errorf("%s: %v", caseName, err)
 		}
 	}
 	none := new(Service)
-	if _, err := none.list(t.Context(), at, api.None{}); directory.KindOf(err) != directory.KindConflict {
+	if _, err := none.list(t.Context(), call, api.None{}); directory.KindOf(err) != directory.KindConflict {
 		t.Errorf("a region without backups: %v", err)
 	}
 }

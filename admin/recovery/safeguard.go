@@ -10,22 +10,22 @@ import (
 // safeguard is a field of a T that may have been changed for safety. If the backup's value is weaker, it returns only if it is chosen.
 type safeguard[T any] struct {
 	id      string // of its step
-	why     string
+	reason  string
 	weakens func(current, old *T) bool
 	copy    func(to, from *T)
 }
 
-// guard returns the safeguard of one field.
-func guard[T, V any](id, why string, field func(*T) *V, weakens func(current, old V) bool) safeguard[T] {
+// newSafeguard returns the safeguard of one field.
+func newSafeguard[T, V any](id, reason string, field func(*T) *V, weakens func(current, old V) bool) safeguard[T] {
 	return safeguard[T]{
-		id: id, why: why,
+		id: id, reason: reason,
 		weakens: func(current, old *T) bool { return weakens(*field(current), *field(old)) },
 		copy:    func(to, from *T) { *field(to) = *field(from) },
 	}
 }
 
-// stricter is why most safeguards wait.
-const stricter = "this setting is stricter now"
+// reasonStricter is why most safeguards wait.
+const reasonStricter = "this setting is stricter now"
 
 // restoreFields restores a record in one step for all fields that weaken nothing, and in one step for each safeguard that is chosen.
 func restoreFields[T any](p *planner, base step, old T, guards []safeguard[T], current func() T, put func(T) command.Payload) {
@@ -37,14 +37,14 @@ func restoreFields[T any](p *planner, base step, old T, guards []safeguard[T], c
 	}
 	if !reflect.DeepEqual(next, now) {
 		base.payload = put(next)
-		p.take(base)
+		p.applyStep(base)
 	}
 	for _, g := range guards {
 		next = current()
 		g.copy(&next, &old)
 		s := base
 		s.ID, s.payload = g.id, put(next)
-		p.take(s.onlyIfChosen(g.why))
+		p.applyStep(s.requireOptIn(g.reason))
 	}
 }
 
@@ -54,12 +54,12 @@ func turnsOff(current, old bool) bool { return current && !old }
 // raisesLimit compares limits for which 0 means none.
 func raisesLimit[N ~int64](current, old N) bool { return current != 0 && (old == 0 || old > current) }
 
-// adds reports whether old has an item that current lacks.
-func adds(current, old []string) bool {
+// addsItems reports whether old has an item that current lacks.
+func addsItems(current, old []string) bool {
 	return slices.ContainsFunc(old, func(item string) bool { return !slices.Contains(current, item) })
 }
 
 // allowsMore compares lists of what is allowed, for which an empty list allows everything.
 func allowsMore(current, old []string) bool {
-	return len(current) > 0 && (len(old) == 0 || adds(current, old))
+	return len(current) > 0 && (len(old) == 0 || addsItems(current, old))
 }

@@ -22,16 +22,16 @@ func (p *planner) restoreSettings() {
 			old.Withheld = append(slices.Clip(old.Withheld), name)
 		}
 	}
-	base := newStep(changes, p.now.Record().ID, current.Name, nil)
-	restoreFields(p, base, old, settingsGuards(), func() settings { return p.now.Record().OrganizationFields }, p.update)
+	base := newStep(changeRevert, p.now.Record().ID, current.Name, nil)
+	restoreFields(p, base, old, settingsGuards(), func() settings { return p.now.Record().OrganizationFields }, p.updateSettingsCommand)
 
 	base.item = base.ID
 	for _, name := range current.Withheld {
 		if !slices.Contains(p.then.Record().Withheld, name) {
 			next := p.now.Record().OrganizationFields
-			next.Withheld = without(next.Withheld, name)
-			base.ID, base.payload = "withheld_attributes:"+name, p.update(next)
-			p.take(base.onlyIfChosen("this attribute is withheld now"))
+			next.Withheld = removeString(next.Withheld, name)
+			base.ID, base.payload = "withheld_attributes:"+name, p.updateSettingsCommand(next)
+			p.applyStep(base.requireOptIn("this attribute is withheld now"))
 		}
 	}
 }
@@ -41,20 +41,20 @@ func settingsGuards() []safeguard[settings] {
 		return directory.SignInPolicy{SessionLifetime: old}.Lifetime() > directory.SignInPolicy{SessionLifetime: current}.Lifetime()
 	}
 	return []safeguard[settings]{
-		guard("sign_in.require_sso", stricter, func(s *settings) *bool { return &s.SignIn.RequireSSO }, turnsOff),
-		guard("sign_in.session_lifetime", stricter, func(s *settings) *directory.Time { return &s.SignIn.SessionLifetime }, longer),
-		guard("sign_in.session_idle", stricter, func(s *settings) *directory.Time { return &s.SignIn.SessionIdle }, raisesLimit[directory.Time]),
-		guard("single_token", stricter, func(s *settings) *bool { return &s.SingleToken }, turnsOff),
-		guard("phone.may_change", stricter, func(s *settings) *bool { return &s.Phone.MayChange }, turnsOn),
-		guard("phone.must_confirm", stricter, func(s *settings) *bool { return &s.Phone.MustConfirm }, turnsOff),
+		newSafeguard("sign_in.require_sso", reasonStricter, func(s *settings) *bool { return &s.SignIn.RequireSSO }, turnsOff),
+		newSafeguard("sign_in.session_lifetime", reasonStricter, func(s *settings) *directory.Time { return &s.SignIn.SessionLifetime }, longer),
+		newSafeguard("sign_in.session_idle", reasonStricter, func(s *settings) *directory.Time { return &s.SignIn.SessionIdle }, raisesLimit[directory.Time]),
+		newSafeguard("single_token", reasonStricter, func(s *settings) *bool { return &s.SingleToken }, turnsOff),
+		newSafeguard("phone.may_change", reasonStricter, func(s *settings) *bool { return &s.Phone.MayChange }, turnsOn),
+		newSafeguard("phone.must_confirm", reasonStricter, func(s *settings) *bool { return &s.Phone.MustConfirm }, turnsOff),
 	}
 }
 
-func (p *planner) update(next settings) command.Payload {
+func (p *planner) updateSettingsCommand(next settings) command.Payload {
 	return &command.UpdateOrganization{ExpectVersion: p.now.Record().Version, OrganizationFields: command.OrganizationFields(next)}
 }
 
-func without(list []string, item string) []string {
+func removeString(list []string, item string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(other string) bool { return other == item })
 }
 
@@ -63,13 +63,13 @@ func without(list []string, item string) []string {
 func (p *planner) restoreDomains() {
 	for old := range p.then.Domains() {
 		if _, exists := p.now.Domain(old.Name); !exists {
-			p.take(claimStep(returns, old.Name, &command.PutDomain{Name: old.Name, Challenge: old.Challenge}))
+			p.applyStep(claimStep(changeRestore, old.Name, &command.PutDomain{Name: old.Name, Challenge: old.Challenge}))
 		}
 	}
 	for _, name := range p.then.Record().Domains {
 		if next := p.now.Record().OrganizationFields; !slices.Contains(next.Domains, name) {
 			next.Domains = append(slices.Clip(next.Domains), name)
-			p.take(newStep(returns, name, name, p.update(next)).onlyIfChosen("this domain was removed, and would return without a proof"))
+			p.applyStep(newStep(changeRestore, name, name, p.updateSettingsCommand(next)).requireOptIn("this domain was removed, and would return without a proof"))
 		}
 	}
 }
@@ -79,23 +79,23 @@ func (p *planner) removeDomains() {
 	for claim := range p.now.Domains() {
 		// Deleting a verified claim also removes its domain.
 		if _, existed := p.then.Domain(claim.Name); !existed && (claim.State != directory.DomainVerified || !had(claim.Name)) {
-			p.take(claimStep(goes, claim.Name, &command.DeleteDomain{Name: claim.Name}))
+			p.applyStep(claimStep(changeRemove, claim.Name, &command.DeleteDomain{Name: claim.Name}))
 		}
 	}
 	for _, name := range p.now.Record().Domains {
 		if !had(name) && orZero(p.now.Domain(name)).State != directory.DomainVerified {
 			next := p.now.Record().OrganizationFields
-			next.Domains = without(next.Domains, name)
-			p.take(newStep(goes, name, name, p.update(next)))
+			next.Domains = removeString(next.Domains, name)
+			p.applyStep(newStep(changeRemove, name, name, p.updateSettingsCommand(next)))
 		}
 	}
 }
 
 func claimStep(change, name string, payload command.Payload) step {
-	return newStep(change, name, name, payload).showing(func(at side) []value {
-		if claim, ok := at.Domain(name); ok {
-			return []value{shown("state", claim.State.String())}
+	return newStep(change, name, name, payload).withFields(func(org orgView) []fieldValue {
+		if claim, ok := org.Domain(name); ok {
+			return []fieldValue{visibleField("state", claim.State.String())}
 		}
-		return []value{shown("state")}
+		return []fieldValue{visibleField("state")}
 	})
 }

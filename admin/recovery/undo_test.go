@@ -10,26 +10,26 @@ import (
 	"domicile/internal/api"
 )
 
-func TestRecover_teamReturnsAlthoughAGroupHasItsName(t *testing.T) {
+func TestRecover_restoresTeamThatSharesAGroupName(t *testing.T) {
 	w := newWorld(t)
-	w.Must(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
+	w.MustApply(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
 	name := w.backup()
-	w.Must(acme, &command.DeleteTeam{ID: "support"})
-	w.byProvider(&command.CreateGroup{
+	w.MustApply(acme, &command.DeleteTeam{ID: "support"})
+	w.applyAsIdP(&command.CreateGroup{
 		ID: "helpers", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "Support", DisplayNameKey: "support", Attributes: "{}"},
 	})
 	done := w.restore(api.Recovery{Backup: name})
-	if _, ok := orZero(w.view().Organization(acme)).KeptTeam("support"); !ok {
+	if _, ok := orZero(w.view().Organization(acme)).StoredTeam("support"); !ok {
 		t.Errorf("the team is missing: %+v", done.Steps)
 	}
 }
 
-func TestRecover_undoDeletesAUserWithTheDataTheyHad(t *testing.T) {
+func TestRecover_undoPreservesTheDataOfADeletedUser(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	changed := titled("ann", "Chef", true)
-	w.Must(acme, &command.ReplaceUser{ID: "ann", UserFields: changed})
-	w.Must(acme, &command.DeleteUser{ID: "ann"})
+	changed := fieldsWithTitle("ann", "Chef", true)
+	w.MustApply(acme, &command.ReplaceUser{ID: "ann", UserFields: changed})
+	w.MustApply(acme, &command.DeleteUser{ID: "ann"})
 	w.undo(w.restore(api.Recovery{Backup: name}))
 	deleted, ok := orZero(w.view().Organization(acme)).DeletedUser("ann")
 	if !ok || deleted.User.Attributes.Text() != changed.Attributes {
@@ -37,18 +37,18 @@ func TestRecover_undoDeletesAUserWithTheDataTheyHad(t *testing.T) {
 	}
 }
 
-func TestDelete_keyOfACreatorRevokedSinceReturnsOnlyIfChosen(t *testing.T) {
-	for _, chosen := range [][]string{nil, {"child"}} {
+func TestDelete_keyWithRevokedCreatorIsRestoredOnlyIfSelected(t *testing.T) {
+	for _, selected := range [][]string{nil, {"child"}} {
 		w := newWorld(t)
-		fields := directory.KeyFields{Name: "Key", Rights: []string{"keys:write"}, Expires: w.view().At() + directory.DeletedLife}
-		w.Must("", &command.CreateKey{ID: "parent", Hash: directory.Hash{8}, KeyFields: fields})
+		fields := directory.KeyFields{Name: "Key", Rights: []string{"keys:write"}, Expires: w.view().At() + directory.DeletedRetention}
+		w.MustApply("", &command.CreateKey{ID: "parent", Hash: directory.Hash{8}, KeyFields: fields})
 		fields.Creators = []string{"operator", "key:parent"}
-		w.Must(acme, &command.CreateKey{ID: "child", Hash: directory.Hash{9}, KeyFields: fields})
+		w.MustApply(acme, &command.CreateKey{ID: "child", Hash: directory.Hash{9}, KeyFields: fields})
 		w.delete()
-		w.Must("", &command.DeleteKey{ID: "parent"})
-		done := w.restore(api.Recovery{Also: chosen})
-		if _, back := w.view().Key(acme, "child"); back != (chosen != nil) || len(waiting(done)) != 1-len(chosen) {
-			t.Errorf("with also %q, the key is back: %t; steps: %+v", chosen, back, done.Steps)
+		w.MustApply("", &command.DeleteKey{ID: "parent"})
+		done := w.restore(api.Recovery{Also: selected})
+		if _, restored := w.view().Key(acme, "child"); restored != (selected != nil) || len(heldBackIDs(done)) != 1-len(selected) {
+			t.Errorf("with also %q, the key is back: %t; steps: %+v", selected, restored, done.Steps)
 		}
 	}
 }
@@ -56,23 +56,23 @@ func TestDelete_keyOfACreatorRevokedSinceReturnsOnlyIfChosen(t *testing.T) {
 func TestRecover_invitedUserWhoseAddressWasErasedStaysDeleted(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	w.Must(acme, &command.DeleteUser{ID: "ann"})
-	provisioned := person("ann", directory.SourceSCIM)
+	w.MustApply(acme, &command.DeleteUser{ID: "ann"})
+	provisioned := createUserCommand("ann", directory.SourceSCIM)
 	provisioned.ID = "provisioned"
-	w.byProvider(provisioned)
-	w.byProvider(&command.DeleteUser{ID: provisioned.ID})
-	w.Must(acme, &command.EraseUser{ID: provisioned.ID})
-	if w.waits(w.restore(api.Recovery{Backup: name}), "ann"); w.user("ann").Active {
+	w.applyAsIdP(provisioned)
+	w.applyAsIdP(&command.DeleteUser{ID: provisioned.ID})
+	w.MustApply(acme, &command.EraseUser{ID: provisioned.ID})
+	if w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "ann"); w.user("ann").Active {
 		t.Error("she is back")
 	}
 }
 
-func TestRecover_exactlyKeepsATeamWhoseGroupWasDeleted(t *testing.T) {
+func TestRecover_exactModeKeepsATeamWhoseGroupWasDeleted(t *testing.T) {
 	w := newWorld(t)
-	w.Must(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
+	w.MustApply(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
 	name := w.backup()
-	w.Must(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"bob"}, To: directory.SourceInvited})
-	w.byProvider(&command.DeleteGroup{ID: "devs"})
+	w.MustApply(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"bob"}, To: directory.SourceInvited})
+	w.applyAsIdP(&command.DeleteGroup{ID: "devs"})
 	w.restore(api.Recovery{Backup: name, Exactly: true})
 	if teams := orZero(w.view().Organization(acme)).Access(w.user("bob"), w.view().At()).Teams; len(teams) != 1 {
 		t.Errorf("bob is in the teams %+v", teams)
@@ -81,51 +81,51 @@ func TestRecover_exactlyKeepsATeamWhoseGroupWasDeleted(t *testing.T) {
 
 func TestRecover_deletingAProvisionedUserKeepsTheInvitationToTheirAddress(t *testing.T) {
 	w := newWorld(t)
-	w.Must(acme, person("dan", directory.SourceInvited))
+	w.MustApply(acme, createUserCommand("dan", directory.SourceInvited))
 	name := w.backup()
-	w.Must(acme, &command.DeleteUser{ID: "dan"})
-	provisioned := person("login", directory.SourceSCIM)
+	w.MustApply(acme, &command.DeleteUser{ID: "dan"})
+	provisioned := createUserCommand("login", directory.SourceSCIM)
 	provisioned.Emails = []string{"dan@acme.example"}
-	w.byProvider(provisioned)
+	w.applyAsIdP(provisioned)
 	w.restore(api.Recovery{Backup: name, Exactly: true, Also: []string{"login"}})
 	if _, invited := w.organization().Invitation("dan"); !invited || w.user("login").Active {
 		t.Errorf("dan is invited: %t; the provisioned user is %+v", invited, w.user("login"))
 	}
 }
 
-func TestRecover_teamReturnsBesideATeamThatHadItsNameInTheBackup(t *testing.T) {
+func TestRecover_restoresTeamWhoseNameWasAlreadyShared(t *testing.T) {
 	w := newWorld(t)
 	twin := &command.PutTeam{ID: "twin", TeamFields: directory.TeamFields{Name: "Support"}, NameKey: "support", ShareName: true}
-	w.Must(acme, twin)
+	w.MustApply(acme, twin)
 	name := w.backup()
-	w.Must(acme, &command.DeleteTeam{ID: twin.ID})
+	w.MustApply(acme, &command.DeleteTeam{ID: twin.ID})
 	w.restore(api.Recovery{Backup: name})
-	if _, ok := w.organization().KeptTeam(twin.ID); !ok {
+	if _, ok := w.organization().StoredTeam(twin.ID); !ok {
 		t.Error("the team is missing")
 	}
 }
 
-func TestRecover_teamReturnsBesideATeamThatHasOutlivedItsGroup(t *testing.T) {
+func TestRecover_restoresTeamNamedLikeTheTeamOfADeletedGroup(t *testing.T) {
 	w := newWorld(t)
-	w.Must(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
+	w.MustApply(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
 	twin := &command.PutTeam{ID: "twin", TeamFields: directory.TeamFields{Name: "Devs"}, NameKey: "devs", ShareName: true}
-	w.Must(acme, twin)
+	w.MustApply(acme, twin)
 	name := w.backup()
-	w.Must(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"bob"}, To: directory.SourceInvited})
-	w.byProvider(&command.DeleteGroup{ID: "devs"})
-	w.Must(acme, &command.DeleteTeam{ID: twin.ID})
+	w.MustApply(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"bob"}, To: directory.SourceInvited})
+	w.applyAsIdP(&command.DeleteGroup{ID: "devs"})
+	w.MustApply(acme, &command.DeleteTeam{ID: twin.ID})
 	w.restore(api.Recovery{Backup: name})
-	if _, ok := w.organization().KeptTeam(twin.ID); !ok {
+	if _, ok := w.organization().StoredTeam(twin.ID); !ok {
 		t.Error("the team is missing")
 	}
 }
 
-func TestRecover_ofAFrozenOrganizationNamesTheMove(t *testing.T) {
+func TestRecover_errorForFrozenOrganizationMentionsTheMove(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
 	destination := directory.Cluster{ID: "two", Region: directory.Region{ID: "eu", Name: "EU", URL: "https://eu.example.com", LoginURL: "https://eu.example.com/login"}}
 	for _, state := range []directory.MoveState{directory.MoveRequested, directory.MoveConsented, directory.MoveFrozen} {
-		w.Must(acme, &command.StepMove{To: state, Destination: destination})
+		w.MustApply(acme, &command.StepMove{To: state, Destination: destination})
 	}
 	_, err := w.preview(t.Context(), asOperator, api.Recovery{Backup: name})
 	if refusal, ok := errors.AsType[*directory.Error](err); !ok || refusal.RetryAfter < api.BackupLocationRetry || !strings.Contains(refusal.Detail, "move") {
@@ -136,17 +136,17 @@ func TestRecover_ofAFrozenOrganizationNamesTheMove(t *testing.T) {
 func TestDelete_withoutACopyForgetsAPersonWhoCameAndWasErasedAfterTheBackup(t *testing.T) {
 	w := newWorld(t)
 	const address = "late@acme.example"
-	w.Must(acme, &command.RecordRefusals{Rows: []directory.SignIn{
-		{Way: directory.WayProvider, Reason: "not_provisioned", Email: address},
-		{Way: directory.WayProvider, Reason: "not_provisioned", Email: "other@acme.example"},
+	w.MustApply(acme, &command.RecordRefusals{Rows: []directory.SignIn{
+		{Method: directory.SignInProvider, Reason: "not_provisioned", Email: address},
+		{Method: directory.SignInProvider, Reason: "not_provisioned", Email: "other@acme.example"},
 	}})
-	w.Must(acme, &command.AppendSyncLog{Rows: []directory.SyncRow{{
+	w.MustApply(acme, &command.AppendSyncLog{Rows: []directory.SyncRow{{
 		Actor: "token:token", Resource: "User", Name: address, Status: 400, Document: `{"userName":"` + address + `"}`,
 	}}})
 	name := w.backup()
-	w.Must(acme, person("late", directory.SourceInvited))
-	w.Must(acme, &command.DeleteUser{ID: "late", Erase: true})
-	w.Must(acme, &command.DeleteOrganization{})
+	w.MustApply(acme, createUserCommand("late", directory.SourceInvited))
+	w.MustApply(acme, &command.DeleteUser{ID: "late", Erase: true})
+	w.MustApply(acme, &command.DeleteOrganization{})
 	w.restore(api.Recovery{Backup: name})
 	var snapshot strings.Builder
 	if err := w.view().Snapshot(&snapshot); err != nil {

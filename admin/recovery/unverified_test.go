@@ -10,18 +10,18 @@ import (
 
 func TestRecover_unverifiedAddressStaysUnverified(t *testing.T) {
 	for name, change := range map[string]func(*world){
-		"the user is deleted":         func(w *world) { w.Must(acme, &command.DeleteUser{ID: "kim"}) },
+		"the user is deleted":         func(w *world) { w.MustApply(acme, &command.DeleteUser{ID: "kim"}) },
 		"the organization is deleted": (*world).delete,
-		"there is no copy":            func(w *world) { w.Must(acme, &command.DeleteOrganization{}) },
+		"there is no copy":            func(w *world) { w.MustApply(acme, &command.DeleteOrganization{}) },
 		"the address is changed": func(w *world) {
-			w.Must(acme, &command.MoveUser{ID: "kim", UserFields: person("park", directory.SourceInvited).UserFields})
+			w.MustApply(acme, &command.MoveUser{ID: "kim", UserFields: createUserCommand("park", directory.SourceInvited).UserFields})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			kim := person("kim", directory.SourceInvited)
+			kim := createUserCommand("kim", directory.SourceInvited)
 			kim.EmailUnverified = true
-			w.Must(acme, &command.Import{Steps: []command.Payload{kim}})
+			w.MustApply(acme, &command.Import{Steps: []command.Payload{kim}})
 			in := api.Recovery{Backup: w.backup()}
 			change(w)
 			if name == "the address is changed" {

@@ -17,13 +17,13 @@ func (p *planner) restoreWebhooks() {
 			continue
 		}
 		put := webhookFields(old)
-		put.Moves, put.From = true, move.Behind
-		s := webhookStep(returns, old, &put)
+		put.Moves, put.From = true, move.StaleCursor
+		s := webhookStep(changeRestore, old, &put)
 		s.Widens = !old.Paused
 		if row, ok := p.unchangedUntilDeleted("webhook", string(old.ID)); !ok || !old.Paused && wasSet(row, "paused") {
-			s = s.onlyIfChosen(mayBeOutdated)
+			s = s.requireOptIn(reasonMayBeOutdated)
 		}
-		p.take(s)
+		p.applyStep(s)
 	}
 }
 
@@ -31,7 +31,7 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 	type fields = command.PutWebhook
 	id := string(old.ID) + ":"
 	secret := safeguard[fields]{
-		id: id + "secret", why: "this secret was replaced",
+		id: id + "secret", reason: "this secret was replaced",
 		weakens: func(now, then *fields) bool { return !bytes.Equal(now.Secret, then.Secret) },
 		copy:    func(to, from *fields) { to.Secret, to.Previous = from.Secret, from.Previous },
 	}
@@ -41,10 +41,10 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 	}
 	guards := []safeguard[fields]{
 		secret,
-		guard(id+"url", "this webhook has another address now", func(w *fields) *string { return &w.URL }, func(now, then string) bool { return now != then }),
-		guard(id+"types", stricter, func(w *fields) *[]string { return &w.Types }, sendsMore),
-		guard(id+"attributes", stricter, func(w *fields) *[]string { return &w.Attributes }, adds),
-		guard(string(old.ID), "this webhook is paused", func(w *fields) *bool { return &w.Paused }, turnsOff),
+		newSafeguard(id+"url", "this webhook has another address now", func(w *fields) *string { return &w.URL }, func(now, then string) bool { return now != then }),
+		newSafeguard(id+"types", reasonStricter, func(w *fields) *[]string { return &w.Types }, sendsMore),
+		newSafeguard(id+"attributes", reasonStricter, func(w *fields) *[]string { return &w.Attributes }, addsItems),
+		newSafeguard(string(old.ID), "this webhook is paused", func(w *fields) *bool { return &w.Paused }, turnsOff),
 	}
 	latest := func() *directory.Webhook { // A webhook that is deleted meanwhile keeps its version, so the ledger refuses the step.
 		if w, ok := p.now.region.Webhook(old.Organization, old.ID); ok {
@@ -52,9 +52,9 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		}
 		return current
 	}
-	restoreFields(p, webhookStep(changes, old, nil), wanted, guards, func() fields { return webhookFields(latest()) }, func(next fields) command.Payload {
+	restoreFields(p, webhookStep(changeRevert, old, nil), wanted, guards, func() fields { return webhookFields(latest()) }, func(next fields) command.Payload {
 		if next.ExpectVersion = latest().Version; next.URL != latest().URL {
-			next.Moves, next.From = true, move.Behind
+			next.Moves, next.From = true, move.StaleCursor
 		}
 		return &next
 	})
@@ -69,7 +69,7 @@ func sendsMore(current, old []string) bool {
 func (p *planner) removeWebhooks() {
 	for current := range p.now.region.WebhooksOf(p.now.Record().ID) {
 		if _, existed := p.then.region.Webhook(current.Organization, current.ID); !existed {
-			p.take(webhookStep(goes, current, &command.DeleteWebhook{ID: current.ID}))
+			p.applyStep(webhookStep(changeRemove, current, &command.DeleteWebhook{ID: current.ID}))
 		}
 	}
 }
@@ -80,7 +80,7 @@ func webhookFields(w *directory.Webhook) command.PutWebhook {
 
 // webhookStep also shows a change of the address's path. The audit log omits the path, because it may contain a secret.
 func webhookStep(change string, w *directory.Webhook, payload command.Payload) step {
-	return newStep(change, w.ID, w.Name, payload).showing(func(at side) []value {
-		return []value{hidden("url", orZero(at.region.Webhook(w.Organization, w.ID)).URL)}
+	return newStep(change, w.ID, w.Name, payload).withFields(func(org orgView) []fieldValue {
+		return []fieldValue{hiddenField("url", orZero(org.region.Webhook(w.Organization, w.ID)).URL)}
 	})
 }

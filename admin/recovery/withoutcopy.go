@@ -21,8 +21,8 @@ type draft struct {
 	doubts    []string
 }
 
-// mayStandIn returns an error unless the tombstone knows who was erased since the backup.
-func mayStandIn(then side, t *directory.Tombstone) error {
+// checkBackupUsable returns an error unless the tombstone knows who was erased since the backup.
+func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	beforeArrival := then.region.At() < t.Arrived || then.region.At() == t.Arrived && then.IsTestCopy()
 	if t.Deleted == 0 || then.region.Level() < command.SeventhLevel || beforeArrival {
 		return directory.Errorf(directory.KindConflict, "backup",
@@ -31,38 +31,38 @@ func mayStandIn(then side, t *directory.Tombstone) error {
 	return nil
 }
 
-// withoutRevoked applies the tombstone to a backup, and returns what may have changed since the backup.
-func withoutRevoked(fork *state.State, o *state.Organization, t *directory.Tombstone, now *state.View) []string {
+// applyTombstone applies the tombstone to a backup, and returns what may have changed since the backup.
+func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombstone, now *state.View) []string {
 	d := draft{fork: fork, o: o, tombstone: t, now: now, unchanged: make(map[directory.Hash]bool, len(t.Credentials))}
 	for _, hash := range t.Credentials {
 		d.unchanged[hash] = true
 	}
-	d.doubt("group memberships, users' data, roles, teams and group mappings are those of the backup: check the roles, and start a full sync at the identity provider")
-	d.doubt("log entries since the backup are lost, and open invitations need a new link")
+	d.warnf("group memberships, users' data, roles, teams and group mappings are those of the backup: check the roles, and start a full sync at the identity provider")
+	d.warnf("log entries since the backup are lost, and open invitations need a new link")
 	root := o.Record().RootEmail
-	if fork.KeepCredentials(o, t); root != o.Record().RootEmail {
-		d.doubt("the root user was replaced after the backup: set the new one")
+	if fork.DropRevokedCredentials(o, t); root != o.Record().RootEmail {
+		d.warnf("the root user was replaced after the backup: set the new one")
 	}
-	d.people()
+	d.reconcileUsers()
 	o.ForgetErasedSince(now)
-	d.connections()
-	d.settings()
-	d.webhooks()
+	d.reconcileConnections()
+	d.reconcileSettings()
+	d.reconcileWebhooks()
 	return d.doubts
 }
 
-func (d *draft) doubt(format string, args ...any) {
+func (d *draft) warnf(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(d.doubts, text) {
 		d.doubts = append(d.doubts, text)
 	}
 }
 
-// erased reports whether a user of the organization was erased.
-func (d *draft) erased(user *directory.User) bool {
-	return d.now.Erased(d.tombstone.Organization, user.ID)
+// isErased reports whether a user of the organization was erased.
+func (d *draft) isErased(user *directory.User) bool {
+	return d.now.IsErased(d.tombstone.Organization, user.ID)
 }
 
-func (d *draft) people() {
+func (d *draft) reconcileUsers() {
 	fork, o, t := d.fork, d.o, d.tombstone
 	added, doubted := len(t.Active), 0
 	for _, user := range slices.Collect(o.AllUsers()) {
@@ -73,39 +73,39 @@ func (d *draft) people() {
 		}
 		d.endRestoredAccess(user)
 		switch {
-		case !active && !inactive || d.erased(user):
+		case !active && !inactive || d.isErased(user):
 			groups := slices.Collect(o.GroupsOf(user.Number))
 			fork.DeleteUser(o, user)
-			fork.ForgetCredentials(o, user.UserNameKey)
+			fork.DeleteStaleCredentials(o, user.UserNameKey)
 			fork.PutDeleted(o, &directory.DeletedUser{
-				Organization: t.Organization, User: user, Groups: groups, Seq: fork.NextSeq(), Deleted: t.Deleted, Expires: t.Deleted + directory.DeletedLife,
+				Organization: t.Organization, User: user, Groups: groups, Seq: fork.NextSeq(), Deleted: t.Deleted, Expires: t.Deleted + directory.DeletedRetention,
 			})
-		case user.Active && (inactive || d.addressInDoubt(user)):
+		case user.Active && (inactive || d.isAddressUncertain(user)):
 			if active {
 				doubted++
 			}
 			next := *user
 			next.Active, next.Version = false, fork.NextSeq()
-			next.Keep(directory.WithActive(user.Attributes.Text(), false))
+			next.SetDocument(directory.WithActive(user.Attributes.Text(), false))
 			o.PutUser(user, &next)
 		}
 	}
 	for _, deleted := range slices.Collect(o.DeletedUsers()) {
-		if d.erased(deleted.User) {
+		if d.isErased(deleted.User) {
 			fork.EraseDeleted(o, deleted)
 		}
 	}
 	if added > 0 {
-		d.doubt("people who were added after the backup are missing: %d", added)
+		d.warnf("people who were added after the backup are missing: %d", added)
 	}
 	if doubted > 0 {
-		d.doubt("people who return deactivated, because their address may have changed, or the identity provider may have taken them over: %d", doubted)
+		d.warnf("people who return deactivated, because their address may have changed, or the identity provider may have taken them over: %d", doubted)
 	}
 }
 
-// addressInDoubt reports whether a user's address in the backup may be somebody else's by now. A tombstone from before level 10 cannot
+// isAddressUncertain reports whether a user's address in the backup may be somebody else's by now. A tombstone from before level 10 cannot
 // tell, so the doubt is then limited to owners and administrators.
-func (d *draft) addressInDoubt(user *directory.User) bool {
+func (d *draft) isAddressUncertain(user *directory.User) bool {
 	if user.Source != directory.SourceInvited && user.Source != directory.SourceJIT {
 		return false
 	}
@@ -117,35 +117,35 @@ func (d *draft) addressInDoubt(user *directory.User) bool {
 
 // endRestoredAccess ends access that was restored from a loss. It is temporary, and may have ended since the backup.
 func (d *draft) endRestoredAccess(user *directory.User) {
-	ended := d.o.EndRestoredFrom(0, user.Number)
-	if d.fork.EndGiven(d.o, 0, user.Number, func(*directory.Grant) bool { return true }) || ended {
-		d.fork.EndOverrides(d.o, user.Number)
-		d.doubt("access that was restored from a loss has ended")
+	ended := d.o.RemoveRestoredFromLoss(0, user.Number)
+	if d.fork.DropRestoredGrants(d.o, 0, user.Number, func(*directory.Grant) bool { return true }) || ended {
+		d.fork.DropStaleOverrides(d.o, user.Number)
+		d.warnf("access that was restored from a loss has ended")
 	}
 }
 
-func (d *draft) connections() {
+func (d *draft) reconcileConnections() {
 	for _, connection := range slices.Collect(d.o.Connections()) {
 		if d.unchanged[d.o.ConnectionFingerprint(connection)] {
 			continue
 		}
-		d.doubt("connection %s may have been changed, disabled or deleted: it returns disabled, with the backup's settings and secret", connectionName(connection))
+		d.warnf("connection %s may have been changed, disabled or deleted: it returns disabled, with the backup's settings and secret", connectionName(connection))
 		next := *connection
 		next.Enabled, next.Version = false, d.fork.NextSeq()
 		d.fork.PutConnection(d.o, &next)
 	}
 }
 
-func (d *draft) webhooks() {
+func (d *draft) reconcileWebhooks() {
 	for _, webhook := range slices.Collect(d.fork.WebhooksOf(d.tombstone.Organization)) {
 		if !d.unchanged[d.o.WebhookFingerprint(webhook)] {
-			d.doubt("webhook %s may have been changed or deleted: it returns only if it is chosen, with the backup's secret", webhook.Name)
+			d.warnf("webhook %s may have been changed or deleted: it returns only if it is chosen, with the backup's secret", webhook.Name)
 			state.Webhooks.Delete(d.fork, webhook)
 		}
 	}
 }
 
-func (d *draft) settings() {
+func (d *draft) reconcileSettings() {
 	org, t := *d.o.Record(), d.tombstone
 	if t.Detailed {
 		org.SignIn, org.Phone, org.SingleToken, org.Withheld = t.SignIn, t.Phone, t.SingleToken, t.Withheld
@@ -158,22 +158,22 @@ func (d *draft) settings() {
 			return removed
 		})
 	} else {
-		d.doubt("settings and domains may have changed: single sign-on is required if there is a connection, and attributes are withheld")
+		d.warnf("settings and domains may have changed: single sign-on is required if there is a connection, and attributes are withheld")
 		org.SignIn.RequireSSO = org.SignIn.RequireSSO || len(slices.Collect(d.o.Connections())) > 0
-		org.Withheld = withholding(org.Withheld, slices.Concat(d.now.Recipients(org.ID), d.fork.Recipients(org.ID)))
+		org.Withheld = withholdAll(org.Withheld, slices.Concat(d.now.Recipients(org.ID), d.fork.Recipients(org.ID)))
 	}
 	d.fork.PutOrganization(&org)
 }
 
-// withholding extends a list of withheld attributes by all that a recipient would get.
-func withholding(withheld []string, recipients []state.Recipient) []string {
+// withholdAll extends a list of withheld attributes by all that a recipient would get.
+func withholdAll(withheld []string, recipients []state.Recipient) []string {
 	withheld = slices.Clip(withheld)
 	for _, recipient := range recipients {
 		for _, name := range recipient.Attributes {
 			if strings.Contains(name, ":") {
 				name = directory.CustomAttributes
 			}
-			if !directory.Lists(withheld, name) {
+			if !directory.ListsAttribute(withheld, name) {
 				withheld = append(withheld, name)
 			}
 		}

@@ -11,52 +11,52 @@ import (
 	"domicile/internal/api"
 )
 
-func (s *Service) keyring(ctx context.Context, at api.At, none api.None) (api.Keyring, error) {
-	report, err := s.report(ctx, at, none)
+func (s *Service) getKeyring(ctx context.Context, call api.Call, none api.None) (api.Keyring, error) {
+	report, err := s.report(ctx, call, none)
 	return report.Keyring, err
 }
 
-// kept are the scheduled backups, and the copies of deleted organizations.
-type kept struct {
+// backupInventory are the scheduled backups, and the copies of deleted organizations.
+type backupInventory struct {
 	list    []api.Backup
 	keys    []string // of each that says so
 	unknown []string
 }
 
-// backups reads the key ids of each backup. It does so in a goroutine, because a hanging mount ignores contexts.
-func (s *Service) backups(ctx context.Context) kept {
+// inspectBackups reads the key ids of each backup. It does so in a goroutine, because a hanging mount ignores contexts.
+func (s *Service) inspectBackups(ctx context.Context) backupInventory {
 	if s.Backups == nil {
-		return kept{}
+		return backupInventory{}
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
-	silent, answer := kept{unknown: []string{s.Backups.Place.String()}}, make(chan kept, 1)
+	unreachable, result := backupInventory{unknown: []string{s.Backups.Location.String()}}, make(chan backupInventory, 1)
 	go func() {
-		var k kept
+		var k backupInventory
 		files, err := s.Backups.List(ctx)
 		copies, copiesErr := s.Backups.Copies(ctx)
 		if err != nil || copiesErr != nil {
-			k = silent
+			k = unreachable
 		}
 		for _, file := range append(files, copies...) {
 			k.list = append(k.list, api.Backup(file))
-			if keys, err := s.Backups.Keys(ctx, file.Name); err == nil {
+			if keys, err := s.Backups.KeyIDs(ctx, file.Name); err == nil {
 				k.keys = append(k.keys, keys...)
 			} else {
 				k.unknown = append(k.unknown, file.Name)
 			}
 		}
-		answer <- k
+		result <- k
 	}()
 	select {
-	case k := <-answer:
+	case k := <-result:
 		return k
 	case <-ctx.Done():
-		return silent
+		return unreachable
 	}
 }
 
-func usage(view *state.View, nodes []api.NodeReport, backups kept) api.Keyring {
+func keyUsage(view *state.View, nodes []api.NodeReport, backups backupInventory) api.Keyring {
 	ring, keys := api.Keyring{Unknown: backups.unknown}, make(map[string]*api.SealingKey)
 	key := func(id string) *api.SealingKey {
 		if keys[id] == nil {
@@ -79,10 +79,10 @@ func usage(view *state.View, nodes []api.NodeReport, backups kept) api.Keyring {
 			ring.Unknown = append(ring.Unknown, node.Node)
 		}
 	}
-	for _, id := range view.SecretKeys() {
+	for _, id := range view.SecretKeyIDs() {
 		key(id).Secrets++
 	}
-	if view.Frozen() > 0 {
+	if view.FrozenCount() > 0 {
 		ring.Unknown = append(ring.Unknown, "a move that waits for its receipt")
 	}
 	for _, id := range backups.keys {
@@ -96,8 +96,8 @@ func usage(view *state.View, nodes []api.NodeReport, backups kept) api.Keyring {
 	return ring
 }
 
-func (s *Service) reseal(ctx context.Context, at api.At, none api.None) (api.Keyring, error) {
-	for _, node := range s.nodes(ctx) {
+func (s *Service) reseal(ctx context.Context, call api.Call, none api.None) (api.Keyring, error) {
+	for _, node := range s.collectNodeReports(ctx) {
 		if node.ActiveKey != s.Keyring.ActiveID() {
 			return api.Keyring{}, directory.Errorf(directory.KindConflict, "", "%s does not answer, or has another active key; give every node the same key ring first", node.Node)
 		}
@@ -107,26 +107,26 @@ func (s *Service) reseal(ctx context.Context, at api.At, none api.None) (api.Key
 		return api.Keyring{}, err
 	}
 	for _, owner := range view.SecretOwners() {
-		if p := s.resealed(view, owner); len(p.Secrets) > 0 {
-			if _, err := s.Put(ctx, command.Command{Organization: owner, Actor: at.Actor, Payload: p}); err != nil {
+		if p := s.buildReseal(view, owner); len(p.Secrets) > 0 {
+			if _, err := s.ProposeCommand(ctx, command.Command{Organization: owner, Actor: call.Actor, Payload: p}); err != nil {
 				return api.Keyring{}, err
 			}
 		}
 	}
-	return s.keyring(ctx, at, none)
+	return s.getKeyring(ctx, call, none)
 }
 
-// resealed re-encrypts an owner's secrets that are under other keys. A secret that cannot be opened stays, and is still counted under
+// buildReseal re-encrypts an owner's secrets that are under other keys. A secret that cannot be opened stays, and is still counted under
 // its key.
-func (s *Service) resealed(view *state.View, owner directory.OrganizationID) *command.Reseal {
+func (s *Service) buildReseal(view *state.View, owner directory.OrganizationID) *command.Reseal {
 	p := new(command.Reseal)
 	for _, old := range view.Secrets(owner) {
-		place := old.Row.In(view.Identity().Region, view.Identity().Cluster, owner)
-		text, err := s.Keyring.Open(place, *old.Sealed)
+		location := old.Row.SealContext(view.Identity().Region, view.Identity().Cluster, owner)
+		plaintext, err := s.Keyring.Open(location, *old.Sealed)
 		if err != nil || old.Sealed.KeyID() == s.Keyring.ActiveID() {
 			continue
 		}
-		if sealed, err := s.Keyring.Seal(place, text); err == nil {
+		if sealed, err := s.Keyring.Seal(location, plaintext); err == nil {
 			p.Secrets = append(p.Secrets, directory.Resealed{Old: *old.Sealed, New: sealed})
 		}
 	}

@@ -36,50 +36,50 @@ type Service struct {
 }
 
 // Operations lists the API operations that the service runs.
-func (s *Service) Operations() []api.Bound {
+func (s *Service) Operations() []api.Handler {
 	do := api.Do
-	return []api.Bound{api.Bind(do.GetResidency, s.report), api.Bind(do.SaveResidency, s.save), api.Bind(do.GetKeyring, s.keyring), api.Bind(do.Reseal, s.reseal)}
+	return []api.Handler{api.Bind(do.GetResidency, s.report), api.Bind(do.SaveResidency, s.downloadReport), api.Bind(do.GetKeyring, s.getKeyring), api.Bind(do.Reseal, s.reseal)}
 }
 
-// transfers are the events of the region's audit log that record a transfer of data.
-var transfers = []string{"backup.taken", "archive.taken", "archive.copied", directory.AuditOrganizationMoved, "organization.arrived", "organization.copied"}
+// transferEvents are the events of the region's audit log that record a transfer of data.
+var transferEvents = []string{"backup.taken", "archive.taken", "archive.copied", directory.AuditOrganizationMoved, "organization.arrived", "organization.copied"}
 
-// patience is how long the nodes and the backup store have to answer for a report.
-const patience = 8 * time.Second
+// reportTimeout is how long the nodes and the backup store have to answer for a report.
+const reportTimeout = 8 * time.Second
 
-func (s *Service) report(ctx context.Context, _ api.At, _ api.None) (api.Residency, error) {
+func (s *Service) report(ctx context.Context, _ api.Call, _ api.None) (api.Residency, error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Residency{}, err
 	}
-	r := api.Residency{Region: s.Region.ID, Name: s.Region.Name, Cluster: view.Identity().Cluster, Organizations: view.OrganizationCount(), Nodes: s.nodes(ctx)}
-	kept := s.backups(ctx)
-	r.At, r.Backups, r.Keyring = time.Now().UTC(), kept.list, usage(view, r.Nodes, kept)
+	r := api.Residency{Region: s.Region.ID, Name: s.Region.Name, Cluster: view.Identity().Cluster, Organizations: view.OrganizationCount(), Nodes: s.collectNodeReports(ctx)}
+	inventory := s.inspectBackups(ctx)
+	r.At, r.Backups, r.Keyring = time.Now().UTC(), inventory.list, keyUsage(view, r.Nodes, inventory)
 	for key := range view.KeysOf("") {
 		if !key.Expired(view.At()) {
 			r.Administrators = append(r.Administrators, api.RegionAdmin{
-				ID: string(key.ID), Name: key.Name, Rights: key.EffectiveRights(), LastUsed: key.LastUsed.UTCOrNil(), LastIP: key.LastIP,
+				ID: string(key.ID), Name: key.Name, Rights: key.EffectivePermissions(), LastUsed: key.LastUsed.UTCOrNil(), LastIP: key.LastIP,
 				Organizations: collections.Map(key.Organizations, func(id directory.OrganizationID) string { return string(id) }),
 			})
 		}
 	}
 	for row := range view.RegionAudit() {
-		if slices.Contains(transfers, row.Event) && row.Actor != "jobs" {
+		if slices.Contains(transferEvents, row.Event) && row.Actor != "jobs" {
 			r.Transfers = append(r.Transfers, api.Transfer{At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Subject: row.Subject, Cluster: row.Detail})
 		}
 	}
 	return r, nil
 }
 
-func (s *Service) nodes(ctx context.Context) []api.NodeReport {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func (s *Service) collectNodeReports(ctx context.Context) []api.NodeReport {
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	members := s.Nodes.Survey(ctx)
 	reports := make([]api.NodeReport, len(members))
-	var asked sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, member := range members {
-		asked.Go(func() {
-			report, err := s.node(ctx, member)
+		wg.Go(func() {
+			report, err := s.fetchNodeReport(ctx, member)
 			if err != nil {
 				report = api.NodeReport{Problem: "it does not answer, or runs an older release"}
 			}
@@ -87,11 +87,11 @@ func (s *Service) nodes(ctx context.Context) []api.NodeReport {
 			reports[i] = report
 		})
 	}
-	asked.Wait()
+	wg.Wait()
 	return reports
 }
 
-func (s *Service) node(ctx context.Context, member directory.Member) (api.NodeReport, error) {
+func (s *Service) fetchNodeReport(ctx context.Context, member directory.Member) (api.NodeReport, error) {
 	var called []api.Called
 	for {
 		var page api.NodeReport

@@ -15,60 +15,60 @@ import (
 	"domicile/internal/collections"
 )
 
-func (s *Service) save(ctx context.Context, at api.At, none api.None) (api.Download, error) {
-	report, err := s.report(ctx, at, none)
+func (s *Service) downloadReport(ctx context.Context, call api.Call, none api.None) (api.Download, error) {
+	report, err := s.report(ctx, call, none)
 	if err != nil {
 		return api.Download{}, err
 	}
-	signed, err := s.Nodes.Sign(textOf(&report))
-	return api.FileOf("residency-"+report.Region+".txt", signed), err
+	signed, err := s.Nodes.Sign(formatReport(&report))
+	return api.NewFileDownload("residency-"+report.Region+".txt", signed), err
 }
 
-// page is a text of tables.
-type page struct{ bytes.Buffer }
+// reportWriter is a text of tables.
+type reportWriter struct{ bytes.Buffer }
 
-func textOf(r *api.Residency) []byte {
-	var p page
-	p.table(api.ResidencyTitle, [][]any{
+func formatReport(r *api.Residency) []byte {
+	var p reportWriter
+	p.writeTable(api.ResidencyTitle, [][]any{
 		{"as of", r.At}, {"region", r.Region + ", " + r.Name}, {"cluster", r.Cluster}, {"organizations", r.Organizations}, {"nodes", len(r.Nodes)},
 	})
 	for _, node := range r.Nodes {
-		p.node(&node)
+		p.writeNode(&node)
 	}
-	p.table("Scheduled backups", collections.Map(r.Backups, func(b api.Backup) []any { return []any{b.At, b.Name} }), "TAKEN", "FILE")
-	p.table("Keys that encrypt the data", collections.Map(r.Keyring.Keys, func(k api.SealingKey) []any {
+	p.writeTable("Scheduled backups", collections.Map(r.Backups, func(b api.Backup) []any { return []any{b.At, b.Name} }), "TAKEN", "FILE")
+	p.writeTable("Keys that encrypt the data", collections.Map(r.Keyring.Keys, func(k api.SealingKey) []any {
 		return []any{k.ID, k.Active, k.Secrets, k.Backups}
 	}), "KEY", "ACTIVE ON", "SECRETS", "BACKUPS")
-	p.table("Nodes and backups that could not be checked", collections.Map(r.Keyring.Unknown, func(name string) []any { return []any{name} }))
-	p.table("Who administers the region, besides those who have the operator's token", collections.Map(r.Administrators, func(a api.RegionAdmin) []any {
+	p.writeTable("Nodes and backups that could not be checked", collections.Map(r.Keyring.Unknown, func(name string) []any { return []any{name} }))
+	p.writeTable("Who administers the region, besides those who have the operator's token", collections.Map(r.Administrators, func(a api.RegionAdmin) []any {
 		return []any{a.ID, a.Name, cmp.Or(strings.Join(a.Rights, ", "), "all"), cmp.Or(strings.Join(a.Organizations, ", "), "all"), a.LastUsed, a.LastIP}
 	}), "KEY", "NAME", "RIGHTS", "ORGANIZATIONS", "LAST USED", "FROM")
-	p.table("Backups and archives that people carried out or in, within the last year", collections.Map(r.Transfers, func(t api.Transfer) []any {
+	p.writeTable("Backups and archives that people carried out or in, within the last year", collections.Map(r.Transfers, func(t api.Transfer) []any {
 		return []any{t.At, t.Actor, t.Event, t.Subject, t.Cluster}
 	}), "AT", "ACTOR", "EVENT", "SUBJECT", "OTHER CLUSTER")
 	p.WriteString("Check the signature below with: domicile residency verify FILE --ca ca.pem\n")
 	return p.Bytes()
 }
 
-func (p *page) node(n *api.NodeReport) {
+func (p *reportWriter) writeNode(n *api.NodeReport) {
 	if n.Problem != "" {
-		p.table("Node "+n.Node, [][]any{{"address", n.Address}, {"UNKNOWN", n.Problem}})
+		p.writeTable("Node "+n.Node, [][]any{{"address", n.Address}, {"UNKNOWN", n.Problem}})
 		return
 	}
-	p.table("Node "+n.Node, [][]any{
+	p.writeTable("Node "+n.Node, [][]any{
 		{"address", n.Address}, {"machine", n.Machine}, {"release", n.Version}, {"volume", n.Volume}, {"key ring", n.KeyringFrom},
 		{"takes the operator's token", n.OperatorToken},
 	})
-	p.table(n.Node+" may call", collections.Map(n.Allowed, func(a api.Allowed) []any { return []any{a.Kind, a.Gets, cmp.Or(a.To, "nobody")} }), "KIND", "GETS", "WHERE")
+	p.writeTable(n.Node+" may call", collections.Map(n.Allowed, func(a api.Allowed) []any { return []any{a.Kind, a.Gets, cmp.Or(a.To, "nobody")} }), "KIND", "GETS", "WHERE")
 	slices.SortFunc(n.Called, func(a, b api.Called) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Address, b.Address))
 	})
-	p.table(n.Node+" has called, since "+cell(n.Since), collections.Map(n.Called, func(c api.Called) []any {
+	p.writeTable(n.Node+" has called, since "+formatCell(n.Since), collections.Map(n.Called, func(c api.Called) []any {
 		return []any{c.Kind, c.Host, c.Address, c.Count, c.First, c.Last}
 	}), "KIND", "HOST", "ADDRESS", "TIMES", "FIRST", "LAST")
 }
 
-func (p *page) table(title string, rows [][]any, headers ...any) {
+func (p *reportWriter) writeTable(title string, rows [][]any, headers ...any) {
 	switch {
 	case len(rows) == 0:
 		rows = [][]any{{"none"}}
@@ -78,24 +78,24 @@ func (p *page) table(title string, rows [][]any, headers ...any) {
 	p.WriteString(title + "\n")
 	columns := tabwriter.NewWriter(p, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
-		fmt.Fprintln(columns, "  "+strings.Join(collections.Map(row, cell), "\t"))
+		fmt.Fprintln(columns, "  "+strings.Join(collections.Map(row, formatCell), "\t"))
 	}
 	_ = columns.Flush() // into memory
 	p.WriteString("\n")
 }
 
-// cell writes a value so that no name can add a line or a column.
-func cell(value any) string {
+// formatCell writes a value so that no name can add a line or a column.
+func formatCell(value any) string {
 	switch v := value.(type) {
 	case *time.Time:
 		if v == nil {
 			return "never"
 		}
-		return cell(*v)
+		return formatCell(*v)
 	case time.Time:
 		return v.UTC().Format("2006-01-02 15:04:05Z")
 	case []string:
-		return cell(strings.Join(v, ", "))
+		return formatCell(strings.Join(v, ", "))
 	}
 	quoted := strconv.Quote(fmt.Sprint(value))
 	return cmp.Or(quoted[1:len(quoted)-1], "-")

@@ -12,42 +12,42 @@ import (
 	"time"
 )
 
-// Letter is the content of one POST.
-type Letter struct {
+// Payload is the content of one POST.
+type Payload struct {
 	ID   string // the same each time it is tried
 	Body []byte
 }
 
-// Answer is a receiver's response.
-type Answer struct {
-	Status int
-	After  time.Duration // from Retry-After; 0: not given
-	Leads  string        // the target of a redirect, which is not followed
+// Response is a receiver's response.
+type Response struct {
+	Status     int
+	RetryAfter time.Duration // from Retry-After; 0: not given
+	Location   string        // the target of a redirect, which is not followed
 }
 
 // Post makes one attempt, signed with each key, and returns the response, or an error if there was none. The error never contains the
 // address, which may hold a password.
-func Post(ctx context.Context, client *http.Client, address string, keys []Key, now time.Time, letter Letter) (Answer, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(letter.Body))
+func Post(ctx context.Context, client *http.Client, address string, keys []Key, now time.Time, payload Payload) (Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(payload.Body))
 	if err != nil {
-		return Answer{}, errors.New("the address cannot be read")
+		return Response{}, errors.New("the address cannot be read")
 	}
 	request.Header.Set("Content-Type", "application/json")
-	sign(request.Header, keys, now, letter)
+	sign(request.Header, keys, now, payload)
 	response, err := client.Do(request)
 	if err != nil {
 		if wrapped, ok := errors.AsType[*url.Error](err); ok {
 			err = wrapped.Err
 		}
-		return Answer{}, err
+		return Response{}, err
 	}
 	defer response.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, 64<<10)) // so that the connection can be used again
-	return Answer{Status: response.StatusCode, After: retryAfter(response.Header, now), Leads: leads(response)}, nil
+	return Response{Status: response.StatusCode, RetryAfter: parseRetryAfter(response.Header, now), Location: redirectTarget(response)}, nil
 }
 
-// retryAfter reads seconds or a date (RFC 9110 §10.2.3). A date is compared with that of the answer: the receiver's clock may be wrong.
-func retryAfter(header http.Header, now time.Time) time.Duration {
+// parseRetryAfter reads seconds or a date (RFC 9110 §10.2.3). A date is compared with that of the answer: the receiver's clock may be wrong.
+func parseRetryAfter(header http.Header, now time.Time) time.Duration {
 	value := strings.TrimSpace(header.Get("Retry-After"))
 	if seconds, err := strconv.ParseUint(value, 10, 63); err == nil || errors.Is(err, strconv.ErrRange) {
 		return time.Duration(min(seconds, uint64(day/time.Second))) * time.Second //nolint:gosec // a day at most
@@ -56,16 +56,16 @@ func retryAfter(header http.Header, now time.Time) time.Duration {
 	if err != nil {
 		return 0
 	}
-	if said, err := http.ParseTime(header.Get("Date")); err == nil {
-		now = said
+	if date, err := http.ParseTime(header.Get("Date")); err == nil {
+		now = date
 	}
 	return max(until.Sub(now), 0)
 }
 
 const day = 24 * time.Hour
 
-// leads returns the target of a redirect, without parts that may be secret.
-func leads(response *http.Response) string {
+// redirectTarget returns the target of a redirect, without parts that may be secret.
+func redirectTarget(response *http.Response) string {
 	if response.StatusCode/100 != 3 {
 		return ""
 	}

@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	patience = 15 * time.Second // for one answer
-	againMin = time.Second      // between tries while the receiver fails: as long as it has failed so far, up to againMax
-	againMax = 10 * time.Minute
-	quietMax = time.Hour        // the longest Retry-After that is honored: it also delays events that end access
-	batch    = 100              // events that are read at once, and acknowledged
-	longest  = time.Second      // between acknowledgements, while events are accepted
-	idle     = 30 * time.Second // between polls for an idle webhook
+	requestTimeout = 15 * time.Second // for one answer
+	minRetryDelay  = time.Second      // between tries while the receiver fails: as long as it has failed so far, up to maxRetryDelay
+	maxRetryDelay  = 10 * time.Minute
+	maxRetryAfter  = time.Hour        // the longest Retry-After that is honored: it also delays events that end access
+	batchSize      = 100              // events that are read at once, and acknowledged
+	ackInterval    = time.Second      // between acknowledgements, while events are accepted
+	idleTimeout    = 30 * time.Second // between polls for an idle webhook
 )
 
 // typeSnapshot tells a receiver that it missed events that have expired.
@@ -30,9 +30,9 @@ const typeSnapshot = "snapshot.needed"
 
 // senders are the webhooks that this node sends to, each in a goroutine of its own: a receiver that is down delays nobody else.
 type senders struct {
-	mu   sync.Mutex
-	busy map[hookKey]bool
-	work sync.WaitGroup
+	mu      sync.Mutex
+	running map[hookKey]bool
+	wg      sync.WaitGroup
 }
 
 type hookKey struct {
@@ -40,10 +40,10 @@ type hookKey struct {
 	id           directory.WebhookID
 }
 
-func newSenders() *senders { return &senders{busy: make(map[hookKey]bool)} }
+func newSenders() *senders { return &senders{running: make(map[hookKey]bool)} }
 
 // Run starts a sender for each webhook that has none. They run while leads returns true and ctx lasts.
-func (s *Service) Run(ctx context.Context, leads func() bool) error {
+func (s *Service) Run(ctx context.Context, isLeader func() bool) error {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return err
@@ -51,9 +51,9 @@ func (s *Service) Run(ctx context.Context, leads func() bool) error {
 	for w := range view.Webhooks() {
 		key := hookKey{w.Organization, w.ID}
 		s.mu.Lock()
-		if !s.busy[key] && !w.Paused {
-			s.busy[key] = true
-			s.work.Go(func() { s.serve(ctx, key, leads) })
+		if !s.running[key] && !w.Paused {
+			s.running[key] = true
+			s.wg.Go(func() { s.runSender(ctx, key, isLeader) })
 		}
 		s.mu.Unlock()
 	}
@@ -61,46 +61,46 @@ func (s *Service) Run(ctx context.Context, leads func() bool) error {
 }
 
 // Wait waits for the senders that Run started.
-func (s *Service) Wait() { s.work.Wait() }
+func (s *Service) Wait() { s.wg.Wait() }
 
-func (s *Service) serve(ctx context.Context, key hookKey, leads func() bool) {
+func (s *Service) runSender(ctx context.Context, key hookKey, isLeader func() bool) {
 	defer func() {
 		s.mu.Lock()
-		delete(s.busy, key)
+		delete(s.running, key)
 		s.mu.Unlock()
 	}()
-	var ahead *passing
-	for ctx.Err() == nil && leads() {
+	var expedited *expediteState
+	for ctx.Err() == nil && isLeader() {
 		view, err := s.Viewer.View(ctx, state.Confirmed()) // must include the deliveries of earlier leaders
 		if err != nil {
-			_ = pause.For(ctx, againMin)
+			_ = pause.For(ctx, minRetryDelay)
 			continue
 		}
 		w, ok := view.Webhook(key.organization, key.id)
 		if !ok || w.Paused {
 			return
 		}
-		if ahead == nil {
-			ahead = &passing{upTo: w.Cursor, outdated: make(map[string]bool), quiet: w.Resume} // a Retry-After that the last leader got still applies
+		if expedited == nil {
+			expedited = &expediteState{upTo: w.Cursor, outdated: make(map[string]bool), retryAt: w.Resume} // a Retry-After that the last leader got still applies
 		}
 		var wait time.Duration
-		if !ahead.isQuiet(s.Now()) {
-			failing := s.advance(ctx, w, ahead)
+		if !expedited.isThrottled(s.Now()) {
+			failing := s.sendBatch(ctx, w, expedited)
 			if failing == 0 {
 				continue
 			}
-			wait = seal.Jitter(min(max(s.Now().Sub(failing.UTC()), againMin), againMax))
+			wait = seal.Jitter(min(max(s.Now().Sub(failing.UTC()), minRetryDelay), maxRetryDelay))
 		}
-		s.pause(ctx, w, wait, ahead, leads)
+		s.waitForRetry(ctx, w, wait, expedited, isLeader)
 	}
 }
 
-// pause waits before the next attempt, unless the webhook is changed. Events that end access do not wait, as long as the receiver responds and
+// waitForRetry waits before the next attempt, unless the webhook is changed. Events that end access do not wait, as long as the receiver responds and
 // has sent no Retry-After.
-func (s *Service) pause(ctx context.Context, w *directory.Webhook, wait time.Duration, ahead *passing, leads func() bool) {
-	end, answers, again := time.Now().Add(wait), true, true
-	for ctx.Err() == nil && leads() {
-		left := max(time.Until(end), ahead.quiet.UTC().Sub(s.Now()))
+func (s *Service) waitForRetry(ctx context.Context, w *directory.Webhook, wait time.Duration, expedited *expediteState, isLeader func() bool) {
+	end, responsive, retry := time.Now().Add(wait), true, true
+	for ctx.Err() == nil && isLeader() {
+		left := max(time.Until(end), expedited.retryAt.UTC().Sub(s.Now()))
 		if left <= 0 {
 			return
 		}
@@ -109,98 +109,98 @@ func (s *Service) pause(ctx context.Context, w *directory.Webhook, wait time.Dur
 			_ = pause.For(ctx, left)
 			return
 		}
-		now, ok := view.Webhook(w.Organization, w.ID)
-		if !ok || now.Version != w.Version {
-			ahead.quiet = 0
+		current, ok := view.Webhook(w.Organization, w.ID)
+		if !ok || current.Version != w.Version {
+			expedited.retryAt = 0
 			return
 		}
-		if answers && !ahead.isQuiet(s.Now()) {
-			answers, again = s.urgent(ctx, now, view, ahead, again), false
+		if responsive && !expedited.isThrottled(s.Now()) {
+			responsive, retry = s.expedite(ctx, current, view, expedited, retry), false
 		}
 		s.Events.Wait(ctx, view.Seq(), left)
 	}
 }
 
-// advance sends the next events in order, and acknowledges them. It returns since when the receiver has failed; 0 if it works.
-func (s *Service) advance(ctx context.Context, w *directory.Webhook, ahead *passing) directory.Time {
-	page, err := s.next(ctx, w)
+// sendBatch sends the next events in order, and acknowledges them. It returns since when the receiver has failed; 0 if it works.
+func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited *expediteState) directory.Time {
+	page, err := s.nextEvents(ctx, w)
 	if err != nil {
-		return s.stamp()
+		return s.timestamp()
 	}
 	ack := command.AckWebhook{ID: w.ID, Before: w.Cursor, Cursor: w.Cursor}
 	began := s.Now()
 	for i := range page.Events {
 		event := &page.Events[i]
 		if w.Wants(event.Type) || event.Type == typeSnapshot || event.Kind == directory.OrganizationMoved && w.Organization != "" {
-			try := s.try(ctx, w, event, ahead)
+			attempt := s.deliver(ctx, w, event, expedited)
 			if ctx.Err() != nil {
-				return s.stamp() // this node stops; its successor tries
+				return s.timestamp() // this node stops; its successor tries
 			}
-			ack.Tries = append(ack.Tries, try)
-			if !taken(try) {
+			ack.Tries = append(ack.Tries, attempt)
+			if !isAccepted(attempt) {
 				if ack.Failing = w.Failing; ack.Failing == 0 || ack.Cursor != w.Cursor {
-					ack.Failing = try.At
+					ack.Failing = attempt.At
 				}
-				if try.At < ack.Failing+directory.WebhookLife {
-					ahead.behind(event.Place)
+				if attempt.At < ack.Failing+directory.WebhookRetryPeriod {
+					expedited.prepareScan(event.Position)
 					break
 				}
 				ack.Failing = 0 // it is given up
-			} else if event.User != nil && event.Place.Before(ahead.upTo) {
-				ahead.outdated[event.User.ID] = true
+			} else if event.User != nil && event.Position.Before(expedited.upTo) {
+				expedited.outdated[event.User.ID] = true
 			}
 		}
-		if ack.Cursor = event.Place; s.Now().Sub(began) > longest {
+		if ack.Cursor = event.Position; s.Now().Sub(began) > ackInterval {
 			break
 		}
 	}
 	if len(page.Events) > 0 {
-		s.acknowledge(ctx, w, &ack, ahead)
+		s.acknowledge(ctx, w, &ack, expedited)
 	}
 	return ack.Failing
 }
 
-// next returns the next events, or none after a timeout. A receiver that was down for longer than the retention is told to read a snapshot.
-func (s *Service) next(ctx context.Context, w *directory.Webhook) (events.Page, error) {
-	at := readerFor(w)
-	page, err := s.Events.After(ctx, at, w.Cursor, events.Want{Size: batch, Logs: w.WantsLogs()})
+// nextEvents returns the next events, or none after a timeout. A receiver that was down for longer than the retention is told to read a snapshot.
+func (s *Service) nextEvents(ctx context.Context, w *directory.Webhook) (events.Page, error) {
+	call := readerFor(w)
+	page, err := s.Events.ReadAfter(ctx, call, w.Cursor, events.ReadOptions{Size: batchSize, Logs: w.WantsLogs()})
 	if err == nil && len(page.Events) == 0 {
-		s.Events.Wait(ctx, page.View.Seq(), idle) // for an event, or for a change of the webhook
+		s.Events.Wait(ctx, page.View.Seq(), idleTimeout) // for an event, or for a change of the webhook
 	}
 	if directory.KindOf(err) != directory.KindGone {
 		return page, err
 	}
-	lost, err := s.Events.Lost(ctx, at)
-	needed := events.Placed{Place: lost, Event: api.Event{ID: events.Cursor(lost), Type: typeSnapshot, Time: s.Now().UTC(), Organization: at.Organization}}
-	return events.Page{Events: []events.Placed{needed}}, err
+	lost, err := s.Events.ExpiredPosition(ctx, call)
+	needed := events.PositionedEvent{Position: lost, Event: api.Event{ID: events.Cursor(lost), Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization}}
+	return events.Page{Events: []events.PositionedEvent{needed}}, err
 }
 
-// passing tracks the events that were sent early, because they end access, while an earlier event was refused. It also holds the receiver's
+// expediteState tracks the events that were sent early, because they end access, while an earlier event was refused. It also holds the receiver's
 // Retry-After.
-type passing struct {
-	upTo     directory.EventPosition // all events up to here were examined
-	refused  []events.Placed         // early events that were refused too: retried in the next pause
-	quiet    directory.Time          // nothing is sent before
-	outdated map[string]bool         // people for whom an older event was sent afterwards: their early events are sent again
-	before   directory.EventPosition // up to here, only their events are sent again
+type expediteState struct {
+	upTo      directory.EventPosition  // all events up to here were examined
+	rejected  []events.PositionedEvent // early events that were refused too: retried in the next pause
+	retryAt   directory.Time           // nothing is sent before
+	outdated  map[string]bool          // people for whom an older event was sent afterwards: their early events are sent again
+	rescanEnd directory.EventPosition  // up to here, only their events are sent again
 }
 
-func (p *passing) isQuiet(now time.Time) bool { return now.Before(p.quiet.UTC()) }
+func (p *expediteState) isThrottled(now time.Time) bool { return now.Before(p.retryAt.UTC()) }
 
-// behind prepares a search for urgent events after a refused one.
-func (p *passing) behind(refused directory.EventPosition) {
-	if p.before.Before(p.upTo) {
-		p.before = p.upTo
+// prepareScan prepares a search for urgent events after a refused one.
+func (p *expediteState) prepareScan(rejected directory.EventPosition) {
+	if p.rescanEnd.Before(p.upTo) {
+		p.rescanEnd = p.upTo
 	}
-	if len(p.outdated) > 0 || p.upTo.Before(refused) {
-		p.upTo = refused
+	if len(p.outdated) > 0 || p.upTo.Before(rejected) {
+		p.upTo = rejected
 	}
 }
 
-// next reports whether the next event has not been sent early yet, or must be sent again.
-func (p *passing) next(event *events.Placed) bool {
-	p.upTo = event.Place
-	if p.before.Before(event.Place) {
+// visit reports whether the next event has not been sent early yet, or must be sent again.
+func (p *expediteState) visit(event *events.PositionedEvent) bool {
+	p.upTo = event.Position
+	if p.rescanEnd.Before(event.Position) {
 		clear(p.outdated)
 		return true
 	}
@@ -209,7 +209,7 @@ func (p *passing) next(event *events.Placed) bool {
 
 // endsAccess reports whether an event ends a person's access, and the access has not been restored since. An event that restored it may have
 // been delivered already, and would not be sent again. The view must not be older than the event.
-func endsAccess(view *state.View, event *events.Placed) bool {
+func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 	if event.Kind == directory.SessionEnded {
 		return true
 	}
@@ -224,46 +224,46 @@ func endsAccess(view *state.View, event *events.Placed) bool {
 	return !ok || event.Kind == directory.UserDeactivated && !user.Active
 }
 
-// maxPassing limits the early events that are retried in addition to the refused one.
-const maxPassing = 100
+// maxExpeditedRetries limits the early events that are retried in addition to the refused one.
+const maxExpeditedRetries = 100
 
-// urgent sends the events that end access and wait behind a refused one. If again is set, it first retries those that were refused
+// expedite sends the events that end access and wait behind a refused one. If again is set, it first retries those that were refused
 // themselves. It reports whether the receiver responds. All of them are sent again in their turn. The early copies have their own ids;
 // otherwise the receiver would drop the later copy as a duplicate, and an older event would win.
-func (s *Service) urgent(ctx context.Context, w *directory.Webhook, view *state.View, ahead *passing, again bool) (answers bool) {
-	var tries []directory.Delivery
-	send := func(event events.Placed) bool {
+func (s *Service) expedite(ctx context.Context, w *directory.Webhook, view *state.View, expedited *expediteState, retry bool) (responsive bool) {
+	var attempts []directory.Delivery
+	send := func(event events.PositionedEvent) bool {
 		early := event
-		early.ID = events.EarlyID(w.Cursor, event.Place)
-		try := s.try(ctx, w, &early, ahead)
-		tries = append(tries, try)
-		if !taken(try) {
-			ahead.refused = append(ahead.refused, event)
+		early.ID = events.EarlyID(w.Cursor, event.Position)
+		attempt := s.deliver(ctx, w, &early, expedited)
+		attempts = append(attempts, attempt)
+		if !isAccepted(attempt) {
+			expedited.rejected = append(expedited.rejected, event)
 		}
-		return try.Status != 0 && !try.Stops() && !ahead.isQuiet(s.Now())
+		return attempt.Status != 0 && !attempt.IsGone() && !expedited.isThrottled(s.Now())
 	}
 	defer func() {
-		if len(tries) > 0 && ctx.Err() == nil {
-			s.acknowledge(ctx, w, &command.AckWebhook{ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Failing, Tries: tries}, ahead)
+		if len(attempts) > 0 && ctx.Err() == nil {
+			s.acknowledge(ctx, w, &command.AckWebhook{ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Failing, Tries: attempts}, expedited)
 		}
 	}()
-	if again {
-		refused := ahead.refused
-		ahead.refused = nil
-		for i, event := range refused {
+	if retry {
+		rejected := expedited.rejected
+		expedited.rejected = nil
+		for i, event := range rejected {
 			if endsAccess(view, &event) && !send(event) {
-				ahead.refused = append(ahead.refused, refused[i+1:]...)
+				expedited.rejected = append(expedited.rejected, rejected[i+1:]...)
 				return false
 			}
 		}
 	}
-	for more := true; more && len(ahead.refused) < maxPassing; {
-		page, err := s.Events.After(ctx, readerFor(w), ahead.upTo, events.Want{Size: batch})
+	for more := true; more && len(expedited.rejected) < maxExpeditedRetries; {
+		page, err := s.Events.ReadAfter(ctx, readerFor(w), expedited.upTo, events.ReadOptions{Size: batchSize})
 		if err != nil {
 			return false
 		}
 		for i := range page.Events {
-			if event := &page.Events[i]; ahead.next(event) && w.Wants(event.Type) && endsAccess(page.View, event) && !send(*event) {
+			if event := &page.Events[i]; expedited.visit(event) && w.Wants(event.Type) && endsAccess(page.View, event) && !send(*event) {
 				return false
 			}
 		}
@@ -274,47 +274,47 @@ func (s *Service) urgent(ctx context.Context, w *directory.Webhook, view *state.
 
 // acknowledge records the attempts, the webhook's position, and until when it must wait. If this write is lost, the same events are sent
 // again.
-func (s *Service) acknowledge(ctx context.Context, w *directory.Webhook, ack *command.AckWebhook, ahead *passing) {
-	if view, err := s.Viewer.View(ctx, state.Local()); err == nil && view.Level() >= command.SixthLevel && ahead.isQuiet(s.Now()) {
-		ack.Resume = ahead.quiet
+func (s *Service) acknowledge(ctx context.Context, w *directory.Webhook, ack *command.AckWebhook, expedited *expediteState) {
+	if view, err := s.Viewer.View(ctx, state.Local()); err == nil && view.Level() >= command.SixthLevel && expedited.isThrottled(s.Now()) {
+		ack.Resume = expedited.retryAt
 	}
-	_, _ = s.Propose(ctx, api.At{Caller: api.Caller{Actor: "region"}, Organization: string(w.Organization)}, ack)
+	_, _ = s.Propose(ctx, api.Call{Caller: api.Caller{Actor: "region"}, Organization: string(w.Organization)}, ack)
 }
 
-func (s *Service) stamp() directory.Time { return directory.Time(s.Now().UnixMicro()) }
+func (s *Service) timestamp() directory.Time { return directory.Time(s.Now().UnixMicro()) }
 
-func taken(d directory.Delivery) bool { return d.Status >= 200 && d.Status < 300 }
+func isAccepted(d directory.Delivery) bool { return d.Status >= 200 && d.Status < 300 }
 
-// try makes one attempt to deliver an event, and records the receiver's Retry-After.
-func (s *Service) try(ctx context.Context, w *directory.Webhook, event *events.Placed, ahead *passing) directory.Delivery {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// deliver makes one attempt to deliver an event, and records the receiver's Retry-After.
+func (s *Service) deliver(ctx context.Context, w *directory.Webhook, event *events.PositionedEvent, expedited *expediteState) directory.Delivery {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	began := s.Now()
-	try := directory.Delivery{Event: event.Place, Type: event.Type, At: directory.Time(began.UnixMicro())}
-	keys, err := s.keysOf(w)
-	var answer Answer
+	attempt := directory.Delivery{Event: event.Position, Type: event.Type, At: directory.Time(began.UnixMicro())}
+	keys, err := s.signingKeys(w)
+	var resp Response
 	if err == nil {
 		body, _ := json.Marshal(event.Event)
-		answer, err = Post(ctx, s.HTTP, w.URL, keys, began, Letter{ID: event.ID, Body: body})
+		resp, err = Post(ctx, s.HTTP, w.URL, keys, began, Payload{ID: event.ID, Body: body})
 	}
-	if try.Status = answer.Status; err != nil {
-		try.Problem = err.Error()
-	} else if answer.Leads != "" {
-		try.Problem = "the answer leads to " + answer.Leads
+	if attempt.Status = resp.Status; err != nil {
+		attempt.Problem = err.Error()
+	} else if resp.Location != "" {
+		attempt.Problem = "the answer leads to " + resp.Location
 	}
-	if ahead.quiet = 0; !taken(try) && answer.After > 0 {
-		ahead.quiet = directory.Time(s.Now().Add(min(answer.After, quietMax)).UnixMicro())
+	if expedited.retryAt = 0; !isAccepted(attempt) && resp.RetryAfter > 0 {
+		expedited.retryAt = directory.Time(s.Now().Add(min(resp.RetryAfter, maxRetryAfter)).UnixMicro())
 	}
-	try.Took = int(s.Now().Sub(began).Milliseconds())
-	return try
+	attempt.Took = int(s.Now().Sub(began).Milliseconds())
+	return attempt
 }
 
-func (s *Service) keysOf(w *directory.Webhook) (keys []Key, err error) {
+func (s *Service) signingKeys(w *directory.Webhook) (keys []Key, err error) {
 	for _, sealed := range []seal.Sealed{w.Secret, w.Previous} {
 		if len(sealed) == 0 {
 			continue
 		}
-		secret, err := s.Keyring.Open(s.place(w), sealed)
+		secret, err := s.Keyring.Open(s.secretLocation(w), sealed)
 		if err != nil {
 			return nil, err
 		}
@@ -328,6 +328,6 @@ func (s *Service) keysOf(w *directory.Webhook) (keys []Key, err error) {
 }
 
 // readerFor returns the caller on whose behalf a webhook's feed is read.
-func readerFor(w *directory.Webhook) api.At {
-	return api.At{Caller: api.Caller{Attributes: w.Attributes}, Organization: string(w.Organization)}
+func readerFor(w *directory.Webhook) api.Call {
+	return api.Call{Caller: api.Caller{Attributes: w.Attributes}, Organization: string(w.Organization)}
 }

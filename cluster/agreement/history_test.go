@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestHistory_knowsOnlyWhatItHasSeen(t *testing.T) {
+func TestHistory_returnsChecksumsOnlyWithinRecordedRange(t *testing.T) {
 	var h History
 	h.Add(Checkpoint{2, Sum{2}})
 	h.Clear()

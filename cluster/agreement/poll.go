@@ -54,8 +54,8 @@ func (p Poll) Verdict() Verdict {
 	return Inconclusive
 }
 
-// Differing lists the voters that have another checksum than this node.
-func (p Poll) Differing() (voters []string) {
+// DifferingVoters lists the voters that have another checksum than this node.
+func (p Poll) DifferingVoters() (voters []string) {
 	for _, v := range p.Votes {
 		if p.differs(v) {
 			voters = append(voters, v.Voter)
@@ -64,8 +64,8 @@ func (p Poll) Differing() (voters []string) {
 	return voters
 }
 
-// Silent lists the voters whose checksum is unknown.
-func (p Poll) Silent() (voters []string) {
+// SilentVoters lists the voters whose checksum is unknown.
+func (p Poll) SilentVoters() (voters []string) {
 	for _, v := range p.Votes {
 		if !v.Known {
 			voters = append(voters, v.Voter)
@@ -75,7 +75,7 @@ func (p Poll) Silent() (voters []string) {
 }
 
 // CanDemote reports whether the voters that responded are enough to commit the demotion of one that did not.
-func (p Poll) CanDemote() bool { return len(p.Votes)-len(p.Silent()) >= majority(len(p.Votes)-1) }
+func (p Poll) CanDemote() bool { return len(p.Votes)-len(p.SilentVoters()) >= majority(len(p.Votes)-1) }
 
 // NextDemotion returns a voter that must lose its vote for this node to get a majority. The verdict must be Split or
 // Inconclusive, and the node must be a voter.
@@ -84,7 +84,7 @@ func (p Poll) CanDemote() bool { return len(p.Votes)-len(p.Silent()) >= majority
 // goes only otherwise, because its removal could give the majority to another checksum. Of the silent voters, one that is
 // down goes before one that is only slow.
 func (p Poll) NextDemotion(down []string) string {
-	silent := p.Silent()
+	silent := p.SilentVoters()
 	differing := slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !p.differs(v) })
 	responding := len(p.Votes) - len(silent)
 	if len(differing) == 0 || responding-1 < majority(len(p.Votes)-1) {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// pollOf has one voter for each character: its checksum, or - if it is silent. The node's own checksum is a.
-func pollOf(voters string) Poll {
+// newTestPoll has one voter for each character: its checksum, or - if it is silent. The node's own checksum is a.
+func newTestPoll(voters string) Poll {
 	p := Poll{Own: Sum{'a'}}
 	for i, c := range []byte(voters) {
 		p.Votes = append(p.Votes, Vote{Voter: fmt.Sprint(i), Known: c != '-', Sum: Sum{c}})
@@ -22,14 +22,14 @@ func TestPoll_needsAMajorityOfAllVoters(t *testing.T) {
 		"ab": Split, "ab-": Split, "abc": Split, "aabb": Split, "abb--": Split, "abbcc": Split,
 		"a--": Inconclusive, "aa---": Inconclusive, "---": Inconclusive, "": Inconclusive,
 	} {
-		if got := pollOf(voters).Verdict(); got != want {
+		if got := newTestPoll(voters).Verdict(); got != want {
 			t.Errorf("%q: verdict %d, want %d", voters, got, want)
 		}
 	}
 }
 
 // Every region of up to seven voters is tried.
-func TestPoll_demotionsNeverOutvoteTheKeptNodeOrLoseTheQuorum(t *testing.T) {
+func TestPoll_demotionsNeverOutvoteOwnNodeOrLoseQuorum(t *testing.T) {
 	hasQuorum := func(p Poll) bool {
 		return len(slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !v.Known })) >= majority(len(p.Votes))
 	}
@@ -38,14 +38,14 @@ func TestPoll_demotionsNeverOutvoteTheKeptNodeOrLoseTheQuorum(t *testing.T) {
 		if len(voters) < 7 {
 			regions = append(regions, voters+"a", voters+"b", voters+"c", voters+"-")
 		}
-		p := pollOf(voters)
+		p := newTestPoll(voters)
 		if p.Verdict() == Outvoted {
 			continue
 		}
 		for p.Verdict() != Confirmed {
-			had, demoted := hasQuorum(p), p.NextDemotion(nil)
+			hadQuorum, demoted := hasQuorum(p), p.NextDemotion(nil)
 			p.Votes = slices.DeleteFunc(p.Votes, func(v Vote) bool { return v.Voter == demoted })
-			if p.Verdict() == Outvoted || had && !hasQuorum(p) || p.count(p.Own) != pollOf(voters).count(p.Own) {
+			if p.Verdict() == Outvoted || hadQuorum && !hasQuorum(p) || p.count(p.Own) != newTestPoll(voters).count(p.Own) {
 				t.Fatalf("%q: voter %s is demoted, which leaves %v", voters, demoted, p.Votes)
 			}
 		}

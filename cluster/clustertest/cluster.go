@@ -18,8 +18,8 @@ import (
 	"domicile/test/port"
 )
 
-// Patience is how long the helpers wait before they fail the test.
-const Patience = 20 * time.Second
+// Timeout is how long the helpers wait before they fail the test.
+const Timeout = 20 * time.Second
 
 // Options change the cluster that New makes. The zero value is a cluster with the product's own timing.
 type Options struct {
@@ -48,7 +48,7 @@ type Cluster struct {
 type slot struct {
 	name    string
 	dir     string // of certificate, key and authority
-	data    string
+	dataDir string
 	address string
 	node    atomic.Pointer[cluster.Node]
 	exits   chan int
@@ -73,7 +73,7 @@ func New(t testing.TB, n int, options Options) *Cluster {
 		t.Fatalf("make an authority: %v", err)
 	}
 	for _, address := range freeAddresses(t, n) {
-		c.add(address)
+		c.addSlot(address)
 	}
 	t.Cleanup(c.stopAll)
 	for i := range n {
@@ -85,17 +85,17 @@ func New(t testing.TB, n int, options Options) *Cluster {
 // Add makes one more node, which joins the others, and starts it. It gives the node's number.
 func (c *Cluster) Add() int {
 	c.t.Helper()
-	c.add(freeAddresses(c.t, 1)[0])
+	c.addSlot(freeAddresses(c.t, 1)[0])
 	c.Start(len(c.nodes) - 1)
 	return len(c.nodes) - 1
 }
 
-func (c *Cluster) add(address string) {
+func (c *Cluster) addSlot(address string) {
 	c.t.Helper()
 	i := len(c.nodes)
-	s := &slot{name: fmt.Sprintf("node-%d", i), dir: c.t.TempDir(), data: c.t.TempDir(), exits: make(chan int, 16)}
+	s := &slot{name: fmt.Sprintf("node-%d", i), dir: c.t.TempDir(), dataDir: c.t.TempDir(), exits: make(chan int, 16)}
 	c.nodes = append(c.nodes, s)
-	c.settle(i, address)
+	c.setAddress(i, address)
 	cert, key, err := seal.IssueNode(c.caPEM, c.caKey, s.name, nil, time.Now(), time.Hour)
 	if err != nil {
 		c.t.Fatalf("issue a certificate: %v", err)
@@ -107,18 +107,18 @@ func (c *Cluster) add(address string) {
 	}
 }
 
-// settle gives a node an address.
-func (c *Cluster) settle(i int, address string) {
+// setAddress gives a node an address.
+func (c *Cluster) setAddress(i int, address string) {
 	c.nodes[i].address = address
 	c.Network.mu.Lock()
 	defer c.Network.mu.Unlock()
 	c.Network.hosts[address] = i
 }
 
-// Move gives a node that is not running another address.
-func (c *Cluster) Move(i int) {
+// ChangeAddress gives a node that is not running another address.
+func (c *Cluster) ChangeAddress(i int) {
 	c.t.Helper()
-	c.settle(i, freeAddresses(c.t, 1)[0])
+	c.setAddress(i, freeAddresses(c.t, 1)[0])
 }
 
 // Addresses lists the nodes' addresses.
@@ -144,7 +144,7 @@ func (c *Cluster) Config(i int) cluster.Config {
 		seeds = append(seeds, founder.address)
 	}
 	config := cluster.Config{
-		DataDir:     s.data,
+		DataDir:     s.dataDir,
 		Listen:      s.address,
 		Advertise:   s.address,
 		Seeds:       seeds,
@@ -182,7 +182,7 @@ func (c *Cluster) Start(i int) *cluster.Node {
 // Stop shuts a node down in order.
 func (c *Cluster) Stop(i int) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
 	if err := c.nodes[i].node.Swap(nil).Shutdown(ctx); err != nil {
 		c.t.Errorf("shut node %d down: %v", i, err)
@@ -202,7 +202,7 @@ func (c *Cluster) Kill(i int) {
 // Wipe empties the data directory of a node that is not running.
 func (c *Cluster) Wipe(i int) {
 	c.t.Helper()
-	if err := os.RemoveAll(c.nodes[i].data); err != nil {
+	if err := os.RemoveAll(c.nodes[i].dataDir); err != nil {
 		c.t.Fatalf("wipe node %d: %v", i, err)
 	}
 }
@@ -214,7 +214,7 @@ func (c *Cluster) Node(i int) *cluster.Node { return c.nodes[i].node.Load() }
 func (c *Cluster) Name(i int) string { return c.nodes[i].name }
 
 // DataDir returns a node's data directory.
-func (c *Cluster) DataDir(i int) string { return c.nodes[i].data }
+func (c *Cluster) DataDir(i int) string { return c.nodes[i].dataDir }
 
 // Exits returns the codes with which a node wanted to end its process.
 func (c *Cluster) Exits(i int) <-chan int { return c.nodes[i].exits }
@@ -258,7 +258,7 @@ func (c *Cluster) Leader() int {
 	Eventually(c.t, "there is a leader", func() bool {
 		for _, i := range c.Running() {
 			status := c.Node(i).Status()
-			if status.Role == "leader" && c.agree(status) {
+			if status.Role == "leader" && c.majorityFollows(status) {
 				leader = i
 				return true
 			}
@@ -268,7 +268,7 @@ func (c *Cluster) Leader() int {
 	return leader
 }
 
-func (c *Cluster) agree(leader cluster.Status) bool {
+func (c *Cluster) majorityFollows(leader cluster.Status) bool {
 	votes := 0
 	for _, i := range c.Running() {
 		if status := c.Node(i).Status(); status.Leader == leader.Node && status.Term == leader.Term {
@@ -284,8 +284,8 @@ func (c *Cluster) Followers() []int {
 	return slices.DeleteFunc(c.Running(), func(i int) bool { return i == leader })
 }
 
-// SameDigests waits until all running nodes have the same digest. Nothing may be written meanwhile.
-func (c *Cluster) SameDigests() {
+// WaitSameDigests waits until all running nodes have the same digest. Nothing may be written meanwhile.
+func (c *Cluster) WaitSameDigests() {
 	c.t.Helper()
 	digests := func() map[string][]string {
 		found := map[string][]string{}
@@ -308,14 +308,14 @@ func (c *Cluster) stopAll() {
 }
 
 // Eventually polls until is true, and fails the test after Patience. state, if given, tells how things stand.
-func Eventually(t testing.TB, what string, is func() bool, state func() any) {
+func Eventually(t testing.TB, what string, cond func() bool, state func() any) {
 	t.Helper()
-	for deadline := time.Now().Add(Patience); !is(); {
+	for deadline := time.Now().Add(Timeout); !cond(); {
 		if time.Now().After(deadline) {
 			if state != nil {
-				t.Fatalf("waited %s in vain: %s; now: %v", Patience, what, state())
+				t.Fatalf("waited %s in vain: %s; now: %v", Timeout, what, state())
 			}
-			t.Fatalf("waited %s in vain: %s", Patience, what)
+			t.Fatalf("waited %s in vain: %s", Timeout, what)
 		}
 		time.Sleep(2 * time.Millisecond)
 	}

@@ -59,14 +59,14 @@ func (n *Network) Heal() {
 // Reset closes the connections between two nodes; what was held back is lost.
 func (n *Network) Reset(a, b int) {
 	n.mu.Lock()
-	var hit []*faultyConn
+	var matched []*faultyConn
 	for conn := range n.conns {
 		if conn.from == a && conn.to == b || conn.from == b && conn.to == a {
-			hit = append(hit, conn)
+			matched = append(matched, conn)
 		}
 	}
 	n.mu.Unlock()
-	for _, conn := range hit {
+	for _, conn := range matched {
 		_ = conn.Close()
 	}
 }
@@ -103,12 +103,12 @@ func (n *Network) dialer(from int) func(context.Context, string) (net.Conn, erro
 		}
 		for _, link := range [][2]int{{from, to}, {to, from}} {
 			for {
-				blocked, again := n.state(link[0], link[1])
+				blocked, changed := n.state(link[0], link[1])
 				if !blocked {
 					break
 				}
 				select {
-				case <-again:
+				case <-changed:
 				case <-ctx.Done():
 					return nil, ctx.Err()
 				}
@@ -135,9 +135,9 @@ type faultyConn struct {
 	once   sync.Once
 	closed chan struct{}
 
-	mu    sync.Mutex
-	read  time.Time // deadline; guarded by mu
-	write time.Time // deadline; guarded by mu
+	mu            sync.Mutex
+	readDeadline  time.Time // deadline; guarded by mu
+	writeDeadline time.Time // deadline; guarded by mu
 }
 
 // Read implements net.Conn.
@@ -147,27 +147,27 @@ func (c *faultyConn) Read(p []byte) (int, error) {
 		return n, err
 	}
 	c.mu.Lock()
-	deadline := c.read
+	deadline := c.readDeadline
 	c.mu.Unlock()
-	return n, c.hold(c.to, c.from, deadline)
+	return n, c.waitUnblocked(c.to, c.from, deadline)
 }
 
 // Write implements net.Conn.
 func (c *faultyConn) Write(p []byte) (int, error) {
 	c.mu.Lock()
-	deadline := c.write
+	deadline := c.writeDeadline
 	c.mu.Unlock()
-	if err := c.hold(c.from, c.to, deadline); err != nil {
+	if err := c.waitUnblocked(c.from, c.to, deadline); err != nil {
 		return 0, err
 	}
 	return c.Conn.Write(p)
 }
 
-// hold waits while a direction is blocked.
-func (c *faultyConn) hold(from, to int, deadline time.Time) error {
+// waitUnblocked waits while a direction is blocked.
+func (c *faultyConn) waitUnblocked(from, to int, deadline time.Time) error {
 	var timeout <-chan time.Time
 	for {
-		blocked, again := c.network.state(from, to)
+		blocked, changed := c.network.state(from, to)
 		if !blocked {
 			return nil
 		}
@@ -177,7 +177,7 @@ func (c *faultyConn) hold(from, to int, deadline time.Time) error {
 			timeout = timer.C
 		}
 		select {
-		case <-again:
+		case <-changed:
 		case <-timeout:
 			return os.ErrDeadlineExceeded
 		case <-c.closed:
@@ -200,7 +200,7 @@ func (c *faultyConn) Close() error {
 // SetDeadline implements net.Conn.
 func (c *faultyConn) SetDeadline(t time.Time) error {
 	c.mu.Lock()
-	c.read, c.write = t, t
+	c.readDeadline, c.writeDeadline = t, t
 	c.mu.Unlock()
 	return c.Conn.SetDeadline(t)
 }
@@ -208,7 +208,7 @@ func (c *faultyConn) SetDeadline(t time.Time) error {
 // SetReadDeadline implements net.Conn.
 func (c *faultyConn) SetReadDeadline(t time.Time) error {
 	c.mu.Lock()
-	c.read = t
+	c.readDeadline = t
 	c.mu.Unlock()
 	return c.Conn.SetReadDeadline(t)
 }
@@ -216,7 +216,7 @@ func (c *faultyConn) SetReadDeadline(t time.Time) error {
 // SetWriteDeadline implements net.Conn.
 func (c *faultyConn) SetWriteDeadline(t time.Time) error {
 	c.mu.Lock()
-	c.write = t
+	c.writeDeadline = t
 	c.mu.Unlock()
 	return c.Conn.SetWriteDeadline(t)
 }

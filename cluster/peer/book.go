@@ -10,68 +10,68 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// book remembers where the other nodes are, so that they are found when their addresses have changed and while their names
+// addressBook remembers where the other nodes are, so that they are found when their addresses have changed and while their names
 // cannot be looked up.
-type book struct {
+type addressBook struct {
 	resolve func(ctx context.Context, host string) ([]string, error)
 
-	mu     sync.Mutex
-	places map[string]Address // by node name: what the node called its own address when it was last met; guarded by mu
-	names  map[string]*name   // by host name; guarded by mu
+	mu        sync.Mutex
+	addresses map[string]Address   // by node name: what the node called its own address when it was last met; guarded by mu
+	hosts     map[string]*dnsEntry // by host name; guarded by mu
 }
 
-// name is what the name servers said of a host name.
-type name struct {
+// dnsEntry is what the name servers said of a host name.
+type dnsEntry struct {
 	ips  []string      // the newest answer, what led to a node last in front
 	err  error         // why the newest question has no answer
 	done chan struct{} // closed when the question under way is over; nil: none is
 }
 
-// lookupPatience bounds a look-up. It is longer than any dial, because the system's resolver asks the second name server only
+// lookupTimeout bounds a look-up. It is longer than any dial, because the system's resolver asks the second name server only
 // after five seconds: the next dial finds the answer.
-const lookupPatience = 30 * time.Second
+const lookupTimeout = 30 * time.Second
 
-func newBook(resolve func(context.Context, string) ([]string, error)) *book {
-	return &book{resolve: resolve, places: map[string]Address{}, names: map[string]*name{}}
+func newAddressBook(resolve func(context.Context, string) ([]string, error)) *addressBook {
+	return &addressBook{resolve: resolve, addresses: map[string]Address{}, hosts: map[string]*dnsEntry{}}
 }
 
-// met notes where a node says that it is.
-func (b *book) met(node Address) {
+// set notes where a node says that it is.
+func (b *addressBook) set(node Address) {
 	if node.ID == "" || node.Host == "" {
 		return
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.places[NodeName(node.ID)] = node
+	b.addresses[NodeName(node.ID)] = node
 }
 
-// heard notes where a node is that was never met.
-func (b *book) heard(node Address) {
+// setIfUnknown notes where a node is that was never met.
+func (b *addressBook) setIfUnknown(node Address) {
 	b.mu.Lock()
-	_, met := b.places[NodeName(node.ID)]
+	_, ok := b.addresses[NodeName(node.ID)]
 	b.mu.Unlock()
-	if !met {
-		b.met(node)
+	if !ok {
+		b.set(node)
 	}
 }
 
 // list returns all places, as id@host:port.
-func (b *book) list() []string {
+func (b *addressBook) list() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	places := make([]string, 0, len(b.places))
-	for _, place := range b.places {
-		places = append(places, place.String())
+	addresses := make([]string, 0, len(b.addresses))
+	for _, address := range b.addresses {
+		addresses = append(addresses, address.String())
 	}
-	return places
+	return addresses
 }
 
-// where returns the host:port at which a server was last met, or "".
-func (b *book) where(id raft.ServerID) string {
+// lastAddress returns the host:port at which a server was last met, or "".
+func (b *addressBook) lastAddress(id raft.ServerID) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if place := b.places[NodeName(id)]; place.ID == id {
-		return place.Host
+	if address := b.addresses[NodeName(id)]; address.ID == id {
+		return address.Host
 	}
 	return ""
 }
@@ -82,12 +82,12 @@ type endpoint struct {
 	err           error
 }
 
-// find sends where a node may be, the likeliest first: what is known at once, then what the name servers say. The channel is
+// endpoints sends where a node may be, the likeliest first: what is known at once, then what the name servers say. The channel is
 // closed when there is nothing more to come.
-func (b *book) find(ctx context.Context, to Address) <-chan endpoint {
-	places := []string{to.Host}
-	if place := b.where(to.ID); place != "" && place != to.Host {
-		places = []string{place, to.Host}
+func (b *addressBook) endpoints(ctx context.Context, to Address) <-chan endpoint {
+	candidates := []string{to.Host}
+	if last := b.lastAddress(to.ID); last != "" && last != to.Host {
+		candidates = []string{last, to.Host}
 	}
 	found := make(chan endpoint)
 	send := func(e endpoint) {
@@ -98,19 +98,19 @@ func (b *book) find(ctx context.Context, to Address) <-chan endpoint {
 	}
 	go func() {
 		defer close(found)
-		var asked sync.WaitGroup
-		for _, place := range places {
-			host, port, err := net.SplitHostPort(place)
+		var lookups sync.WaitGroup
+		for _, hostPort := range candidates {
+			host, port, err := net.SplitHostPort(hostPort)
 			if err != nil || host == "" || net.ParseIP(host) != nil {
-				send(endpoint{address: place})
+				send(endpoint{address: hostPort})
 				continue
 			}
-			known, answer := b.ask(host)
+			known, wait := b.startLookup(host)
 			for _, ip := range known {
 				send(endpoint{host: host, address: net.JoinHostPort(ip, port)})
 			}
-			asked.Go(func() {
-				ips, err := answer(ctx)
+			lookups.Go(func() {
+				ips, err := wait(ctx)
 				for _, ip := range ips {
 					send(endpoint{host: host, address: net.JoinHostPort(ip, port)})
 				}
@@ -119,23 +119,23 @@ func (b *book) find(ctx context.Context, to Address) <-chan endpoint {
 				}
 			})
 		}
-		asked.Wait()
+		lookups.Wait()
 	}()
 	return found
 }
 
-// ask returns what is known of a host name, and begins to ask the name servers again. All who need the answer share it.
-func (b *book) ask(host string) (known []string, answer func(context.Context) ([]string, error)) {
+// startLookup returns what is known of a host name, and begins to ask the name servers again. All who need the answer share it.
+func (b *addressBook) startLookup(host string) (known []string, wait func(context.Context) ([]string, error)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	n := b.names[host]
+	n := b.hosts[host]
 	if n == nil {
-		n = new(name)
-		b.names[host] = n
+		n = new(dnsEntry)
+		b.hosts[host] = n
 	}
 	if n.done == nil {
 		n.done = make(chan struct{})
-		go b.look(host, n)
+		go b.runLookup(host, n)
 	}
 	done := n.done
 	return n.ips, func(ctx context.Context) ([]string, error) {
@@ -150,8 +150,8 @@ func (b *book) ask(host string) (known []string, answer func(context.Context) ([
 	}
 }
 
-func (b *book) look(host string, n *name) {
-	ctx, cancel := context.WithTimeout(context.Background(), lookupPatience)
+func (b *addressBook) runLookup(host string, n *dnsEntry) {
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
 	ips, err := b.resolve(ctx, host)
 	b.mu.Lock()
@@ -163,8 +163,8 @@ func (b *book) look(host string, n *name) {
 	n.done = nil
 }
 
-// called notes the IP address from which a node called, for as long as the name servers say nothing of its name.
-func (b *book) called(node Address, from net.Addr) {
+// recordRemoteIP notes the IP address from which a node called, for as long as the name servers say nothing of its name.
+func (b *addressBook) recordRemoteIP(node Address, from net.Addr) {
 	host, _, err := net.SplitHostPort(node.Host)
 	ip, _, remoteErr := net.SplitHostPort(from.String())
 	if err != nil || remoteErr != nil || net.ParseIP(host) != nil {
@@ -172,20 +172,20 @@ func (b *book) called(node Address, from net.Addr) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.names[host] == nil {
-		b.names[host] = new(name)
+	if b.hosts[host] == nil {
+		b.hosts[host] = new(dnsEntry)
 	}
-	if n := b.names[host]; len(n.ips) == 0 {
+	if n := b.hosts[host]; len(n.ips) == 0 {
 		n.ips = []string{ip}
 	}
 }
 
-// arrived notes that an address of a host name led to a node.
-func (b *book) arrived(at endpoint) {
+// recordSuccess notes that an address of a host name led to a node.
+func (b *addressBook) recordSuccess(at endpoint) {
 	ip, _, err := net.SplitHostPort(at.address)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if n := b.names[at.host]; n != nil && err == nil {
+	if n := b.hosts[at.host]; n != nil && err == nil {
 		others := slices.DeleteFunc(slices.Clone(n.ips), func(known string) bool { return known == ip })
 		n.ips = append([]string{ip}, others...)
 	}

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// called is how a node on loopback is called by name.
-func called(node Address) Address {
+// withHostName is how a node on loopback is called by name.
+func withHostName(node Address) Address {
 	return Address{ID: node.ID, Host: strings.Replace(node.Host, "127.0.0.1", "b.test", 1)}
 }
 
@@ -27,11 +27,11 @@ func mustDial(t *testing.T, from *Link, to Address) {
 }
 
 // Surroundings 2: Go waits five seconds for the first name server alone, and a follower must reach the others at once.
-func TestSurroundings02_lastAddressWhileNameServersAreSilent(t *testing.T) {
-	var silent atomic.Bool
-	eu := newAuthority(t, "eu")
+func TestDial_usesCachedAddressWhileDNSIsDown(t *testing.T) {
+	var dnsDown atomic.Bool
+	eu := newTestCA(t, "eu")
 	eu.resolve = func(ctx context.Context, _ string) ([]string, error) {
-		if silent.Load() {
+		if dnsDown.Load() {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		}
@@ -39,64 +39,64 @@ func TestSurroundings02_lastAddressWhileNameServersAreSilent(t *testing.T) {
 	}
 	calls := make(chan Conn, 8)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
-	mustDial(t, a, called(b.config.Self))
-	silent.Store(true)
-	began := time.Now()
-	mustDial(t, a, called(b.config.Self))
-	if took := time.Since(began); took > time.Second {
+	mustDial(t, a, withHostName(b.config.Self))
+	dnsDown.Store(true)
+	start := time.Now()
+	mustDial(t, a, withHostName(b.config.Self))
+	if took := time.Since(start); took > time.Second {
 		t.Errorf("it took %s to reach a node whose address is known", took)
 	}
 	// A node that is gone is seen to be gone, which the crash watch lives on.
 	b.Fence()
-	if _, err := a.Dial(t.Context(), ProtocolWatch, called(b.config.Self)); !errors.Is(err, syscall.ECONNREFUSED) {
+	if _, err := a.Dial(t.Context(), ProtocolWatch, withHostName(b.config.Self)); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("dial to a node that is gone: %v, want refused", err)
 	}
-	if took := time.Since(began); took > 2*time.Second {
+	if took := time.Since(start); took > 2*time.Second {
 		t.Errorf("it took %s to see that the node is gone", took)
 	}
 }
 
 // The system's resolver asks the second name server after five seconds, which is later than a dial ends.
-func TestSurroundings02_answerAfterTheDialIsUsedByTheNext(t *testing.T) {
-	answer := make(chan struct{})
-	var asked atomic.Int64
-	eu := newAuthority(t, "eu")
+func TestDial_usesLateDNSResultOfPreviousDial(t *testing.T) {
+	release := make(chan struct{})
+	var lookups atomic.Int64
+	eu := newTestCA(t, "eu")
 	eu.resolve = func(context.Context, string) ([]string, error) {
-		asked.Add(1)
-		<-answer
+		lookups.Add(1)
+		<-release
 		return []string{"127.0.0.1"}, nil
 	}
 	calls := make(chan Conn, 8)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if _, err := a.Dial(ctx, ProtocolCall, called(b.config.Self)); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := a.Dial(ctx, ProtocolCall, withHostName(b.config.Self)); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("dial without an address: %v, want a timeout", err)
 	}
-	time.AfterFunc(50*time.Millisecond, func() { close(answer) })
-	mustDial(t, a, called(b.config.Self))
-	if n := asked.Load(); n != 1 {
+	time.AfterFunc(50*time.Millisecond, func() { close(release) })
+	mustDial(t, a, withHostName(b.config.Self))
+	if n := lookups.Load(); n != 1 {
 		t.Errorf("the name servers were asked %d times while the first question was open", n)
 	}
 }
 
 // The name servers' newest answer counts as soon as the last address fails.
-func TestDial_nameLeadsElsewhere(t *testing.T) {
+func TestDial_followsDNSChange(t *testing.T) {
 	var ip atomic.Value
 	ip.Store("127.0.0.9")
-	eu := newAuthority(t, "eu")
+	eu := newTestCA(t, "eu")
 	eu.resolve = func(context.Context, string) ([]string, error) { return []string{ip.Load().(string)}, nil }
 	calls := make(chan Conn, 8)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
-	if _, err := a.Dial(t.Context(), ProtocolCall, called(b.config.Self)); !errors.Is(err, syscall.ECONNREFUSED) {
+	if _, err := a.Dial(t.Context(), ProtocolCall, withHostName(b.config.Self)); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Fatalf("dial to an address without a node: %v, want refused", err)
 	}
 	ip.Store("127.0.0.1")
-	mustDial(t, a, called(b.config.Self))
+	mustDial(t, a, withHostName(b.config.Self))
 }
 
-func TestDial_unknownNameSaysSo(t *testing.T) {
-	eu := newAuthority(t, "eu")
+func TestDial_reportsUnknownHost(t *testing.T) {
+	eu := newTestCA(t, "eu")
 	eu.resolve = func(_ context.Context, host string) ([]string, error) {
 		return nil, &net.DNSError{Err: "no such host", Name: host, IsNotFound: true}
 	}
@@ -108,36 +108,36 @@ func TestDial_unknownNameSaysSo(t *testing.T) {
 }
 
 // Surroundings 5: a node that has moved is found where it was last met, whatever raft's configuration says.
-func TestSurroundings05_movedNodeIsFoundWhereItWasMet(t *testing.T) {
-	eu := newAuthority(t, "eu")
+func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
+	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 8)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
-	former := Address{ID: b.config.Self.ID, Host: "127.0.0.9:1"}
-	if _, err := a.Dial(t.Context(), ProtocolCall, former); err == nil {
+	oldAddress := Address{ID: b.config.Self.ID, Host: "127.0.0.9:1"}
+	if _, err := a.Dial(t.Context(), ProtocolCall, oldAddress); err == nil {
 		t.Fatal("a node was found at an address that it does not have")
 	}
 	mustDial(t, b, a.config.Self)
 	<-calls // so a has heard its hello
-	mustDial(t, a, former)
-	if where := a.Where(b.config.Self.ID); where != b.config.Self.Host {
-		t.Errorf("b was met at %q, want %q", where, b.config.Self.Host)
+	mustDial(t, a, oldAddress)
+	if got := a.LastAddress(b.config.Self.ID); got != b.config.Self.Host {
+		t.Errorf("b was met at %q, want %q", got, b.config.Self.Host)
 	}
 }
 
 // Surroundings 19: until a replaced disk's former member is removed, the others call it. That is no unknown caller.
-func TestSurroundings19_callsForAFormerLifeAreNotRefusals(t *testing.T) {
-	eu, us := newAuthority(t, "eu"), newAuthority(t, "us")
+func TestLink_doesNotCountCallsToOldIncarnationAsRejected(t *testing.T) {
+	eu, us := newTestCA(t, "eu"), newTestCA(t, "us")
 	calls := make(chan Conn, 8)
 	a, b, outsider := eu.listen("a", "1", calls), eu.listen("b", "2", calls), us.listen("a", "1", calls)
-	former := Address{ID: NewServerID("b", "1"), Host: b.config.Self.Host}
-	if conn, err := a.Dial(t.Context(), ProtocolCall, former); err == nil && !ends(t, conn) {
+	oldAddress := Address{ID: NewServerID("b", "1"), Host: b.config.Self.Host}
+	if conn, err := a.Dial(t.Context(), ProtocolCall, oldAddress); err == nil && !closedByPeer(t, conn) {
 		t.Error("the new incarnation took a call for the former one")
 	}
-	if n := eu.refused.Load(); n != 0 {
+	if n := eu.rejected.Load(); n != 0 {
 		t.Errorf("%d refusals were counted for calls to a former life", n)
 	}
 	_, _ = outsider.Dial(t.Context(), ProtocolCall, b.config.Self)
-	for deadline := time.Now().Add(10 * time.Second); eu.refused.Load()+us.refused.Load() == 0; {
+	for deadline := time.Now().Add(10 * time.Second); eu.rejected.Load()+us.rejected.Load() == 0; {
 		if time.Now().After(deadline) {
 			t.Fatal("a node of another region was not counted")
 		}

@@ -12,15 +12,15 @@ import (
 
 // Why a call has no answer. Either way the request may or may not have been carried out.
 var (
-	ErrLink    = errors.New("peer link")
-	ErrGivenUp = errors.New("the leader changed") // the caller's stop was closed
+	ErrLink      = errors.New("peer link")
+	ErrAbandoned = errors.New("the leader changed") // the caller's stop was closed
 )
 
-// silence is after how long without any answer a connection is given up.
-const silence = time.Second
+// unresponsiveTimeout is after how long without any answer a connection is given up.
+const unresponsiveTimeout = time.Second
 
-// Callers holds one call connection per peer, opened when first needed.
-type Callers struct {
+// Client holds one call connection per peer, opened when first needed.
+type Client struct {
 	link *Link
 	done sync.WaitGroup
 
@@ -28,17 +28,17 @@ type Callers struct {
 	conns map[string]*callConn // by address; guarded by mu
 }
 
-// NewCallers makes calls over a link.
-func NewCallers(link *Link) *Callers { return &Callers{link: link, conns: make(map[string]*callConn)} }
+// NewClient makes calls over a link.
+func NewClient(link *Link) *Client { return &Client{link: link, conns: make(map[string]*callConn)} }
 
 // Call sends a request to a peer and waits for the answer until ctx ends or stop is closed (nil: never). The parts of the
 // body are copied before Call waits.
-func (c *Callers) Call(ctx context.Context, to Address, stop <-chan struct{}, kind Kind, parts ...[]byte) ([]byte, error) {
+func (c *Client) Call(ctx context.Context, to Address, stop <-chan struct{}, kind Kind, parts ...[]byte) ([]byte, error) {
 	conn := c.conn(to)
 	select {
 	case <-conn.ready:
 	case <-stop:
-		return nil, ErrGivenUp
+		return nil, ErrAbandoned
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
@@ -49,14 +49,14 @@ func (c *Callers) Call(ctx context.Context, to Address, stop <-chan struct{}, ki
 }
 
 // conn returns the open connection to a peer, or one that is being opened.
-func (c *Callers) conn(to Address) *callConn {
+func (c *Client) conn(to Address) *callConn {
 	key := to.String()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if conn, ok := c.conns[key]; ok {
 		return conn
 	}
-	conn := &callConn{ready: make(chan struct{}), outbox: NewOutbox(), pending: make(map[uint32]chan answer)}
+	conn := &callConn{ready: make(chan struct{}), outbox: NewOutbox(), pending: make(map[uint32]chan callResult)}
 	c.conns[key] = conn
 	c.done.Go(func() {
 		conn.run(c.link, to)
@@ -65,15 +65,15 @@ func (c *Callers) conn(to Address) *callConn {
 			delete(c.conns, key)
 		}
 		c.mu.Unlock()
-		conn.fail()
+		conn.failPending()
 	})
 	return conn
 }
 
 // Wait returns once every connection has ended; call it after the link's fence.
-func (c *Callers) Wait() { c.done.Wait() }
+func (c *Client) Wait() { c.done.Wait() }
 
-type answer struct {
+type callResult struct {
 	body []byte
 	err  error
 }
@@ -90,7 +90,7 @@ type callConn struct {
 	mu      sync.Mutex
 	next    uint32
 	closed  error
-	pending map[uint32]chan answer
+	pending map[uint32]chan callResult
 }
 
 // run opens the connection and reads answers until it fails. Not bound to a caller's context: others share it.
@@ -115,7 +115,7 @@ func (c *callConn) run(link *Link, to Address) {
 		c.received.Add(1)
 		c.deliver(f)
 	}
-	link.noteFailure(to, err) // in TLS 1.3, a client learns only now that its certificate was rejected
+	link.recordFailure(to, err) // in TLS 1.3, a client learns only now that its certificate was rejected
 	_ = c.conn.Close()
 	c.outbox.Close(errors.Join(ErrLink, err))
 	writer.Wait()
@@ -127,23 +127,23 @@ func (c *callConn) deliver(f Frame) {
 	delete(c.pending, f.Number)
 	c.mu.Unlock()
 	if ok {
-		waiting <- answer{body: f.Body}
+		waiting <- callResult{body: f.Body}
 	}
 }
 
-// fail answers everything that still waits.
-func (c *callConn) fail() {
+// failPending answers everything that still waits.
+func (c *callConn) failPending() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.closed = ErrLink
 	for number, waiting := range c.pending {
-		waiting <- answer{err: c.closed}
+		waiting <- callResult{err: c.closed}
 		delete(c.pending, number)
 	}
 }
 
 func (c *callConn) call(ctx context.Context, stop <-chan struct{}, kind Kind, parts ...[]byte) ([]byte, error) {
-	waiting := make(chan answer, 1)
+	waiting := make(chan callResult, 1)
 	c.mu.Lock()
 	if c.closed != nil {
 		c.mu.Unlock()
@@ -154,17 +154,17 @@ func (c *callConn) call(ctx context.Context, stop <-chan struct{}, kind Kind, pa
 	c.pending[number] = waiting
 	c.mu.Unlock()
 
-	received, began := c.received.Load(), time.Now()
+	received, start := c.received.Load(), time.Now()
 	err := c.outbox.Put(kind, number, parts...)
 	if err == nil {
 		select {
 		case got := <-waiting:
 			return got.body, got.err
 		case <-stop:
-			err = ErrGivenUp
+			err = ErrAbandoned
 		case <-ctx.Done():
 			err = context.Cause(ctx)
-			if c.received.Load() == received && time.Since(began) > silence {
+			if c.received.Load() == received && time.Since(start) > unresponsiveTimeout {
 				// Nothing at all came back: the path is dead, and the next call should not wait on it again.
 				_ = c.conn.Close()
 			}

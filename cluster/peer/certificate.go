@@ -47,8 +47,8 @@ func (l *Link) CertificateProblem(within time.Duration) error {
 	return nil
 }
 
-// noteFailure records the error of a connection to a peer, if a certificate caused it.
-func (l *Link) noteFailure(to Address, err error) {
+// recordFailure records the error of a connection to a peer, if a certificate caused it.
+func (l *Link) recordFailure(to Address, err error) {
 	name := to.Host
 	if to.ID != "" {
 		name = NodeName(to.ID)
@@ -57,7 +57,7 @@ func (l *Link) noteFailure(to Address, err error) {
 	var latest *dialFailure
 	switch {
 	case isRejection(err):
-		latest, err = &s.rejected, rejectionBy(name)
+		latest, err = &s.rejected, newRejectionError(name)
 	case errors.Is(err, seal.ErrUnknownAuthority):
 		latest, err = &s.untrusted, fmt.Errorf("%w; give this node the current ca.pem, or %s a new certificate", err, name)
 	case errors.Is(err, seal.ErrRevoked), errors.Is(err, seal.ErrExpired):
@@ -81,8 +81,8 @@ func isRejection(err error) bool {
 	return ok && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate")
 }
 
-// rejectionBy explains such an alert, which does not carry the reason.
-func rejectionBy(peer string) error {
+// newRejectionError explains such an alert, which does not carry the reason.
+func newRejectionError(peer string) error {
 	return fmt.Errorf("%s rejects this node's certificate: it is revoked or expired, or its CA is not in that node's ca.pem; %s", peer, seal.RenewAdvice)
 }
 
@@ -92,7 +92,7 @@ func (l *Link) checkCredentials() {
 	err := credentials.Refresh()
 	var distrusted error
 	if err != nil || time.Now().After(credentials.NotAfter()) {
-		if distrusted = credentials.Distrusted(); distrusted != nil {
+		if distrusted = credentials.CheckTrusted(); distrusted != nil {
 			distrusted = fmt.Errorf("%w; %s", distrusted, seal.RenewAdvice)
 		}
 	}
@@ -111,12 +111,12 @@ func (l *Link) checkCredentials() {
 
 // Issuer returns the id of the CA that signed the certificate that a node presents now. It opens a new connection, because
 // an older one may have been made before the certificate was renewed. This works with peers of every release.
-func (l *Link) Issuer(ctx context.Context, of Address) (string, error) {
+func (l *Link) Issuer(ctx context.Context, node Address) (string, error) {
 	credentials := l.config.Credentials
-	if of.ID == l.config.Self.ID {
+	if node.ID == l.config.Self.ID {
 		return credentials.Authorities().IssuerID(credentials.Certificate()), nil
 	}
-	conn, err := l.Dial(ctx, ProtocolWatch, of)
+	conn, err := l.Dial(ctx, ProtocolWatch, node)
 	if err != nil {
 		return "", err
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-func TestThrottle_letsEachWarningThroughOnceAMinute(t *testing.T) {
+func TestThrottle_allowsEachWarningOncePerMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var warnings throttle
 		if !warnings.allow("a") || warnings.allow("a") || !warnings.allow("b") {
@@ -32,8 +32,8 @@ func TestThrottle_letsEachWarningThroughOnceAMinute(t *testing.T) {
 }
 
 // Anybody who reaches the port can send an alert, so it says nothing about this node's certificate.
-func TestCertificateProblem_ignoresCallers(t *testing.T) {
-	eu := newAuthority(t, "eu")
+func TestCertificateProblem_ignoresIncomingConnections(t *testing.T) {
+	eu := newTestCA(t, "eu")
 	l := eu.listen("a", "1", make(chan Conn, 1))
 	if _, err := tls.Dial("tcp", l.config.Self.Host, &tls.Config{ServerName: "a", MinVersion: tls.VersionTLS13}); err == nil {
 		t.Fatal("a client without the CA accepted the certificate")
@@ -45,15 +45,15 @@ func TestCertificateProblem_ignoresCallers(t *testing.T) {
 	}
 }
 
-func TestRefuse_explainsARepeatedAlertOnce(t *testing.T) {
+func TestReportRejection_logsRepeatedAlertOnce(t *testing.T) {
 	var log strings.Builder
-	refused := 0
-	l := NewLink(Config{Logger: slog.New(slog.NewTextHandler(&log, nil)), Refused: func() { refused++ }})
+	rejected := 0
+	l := NewLink(Config{Logger: slog.New(slog.NewTextHandler(&log, nil)), OnReject: func() { rejected++ }})
 	for port := range 5 {
-		l.refuse(&net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port}, &net.OpError{Op: "remote error", Err: tls.AlertError(42)})
+		l.reportRejection(&net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port}, &net.OpError{Op: "remote error", Err: tls.AlertError(42)})
 	}
-	l.refuse(&net.TCPAddr{}, io.EOF)
-	if text := log.String(); refused != 5 || strings.Count(text, "\n") != 1 || !strings.Contains(text, "pki node --replace") {
-		t.Errorf("counted %d refusals, and logged:\n%s", refused, text)
+	l.reportRejection(&net.TCPAddr{}, io.EOF)
+	if text := log.String(); rejected != 5 || strings.Count(text, "\n") != 1 || !strings.Contains(text, "pki node --replace") {
+		t.Errorf("counted %d refusals, and logged:\n%s", rejected, text)
 	}
 }

@@ -16,11 +16,11 @@ import (
 // order. Kinds are append-only.
 type Kind byte
 
-// Answer is the kind of every answer. The others belong to those who call and answer.
-const Answer Kind = 0
+// KindResponse is the kind of every answer. The others belong to those who call and answer.
+const KindResponse Kind = 0
 
 const (
-	frameHeader = 9
+	frameHeaderSize = 9
 	// maxFrame bounds a frame's body: a command of the largest size and its preamble.
 	maxFrame = command.MaxCommandBytes + 4096
 	// maxOutbox bounds what may wait for a peer that does not read.
@@ -49,7 +49,7 @@ func (o *Outbox) Put(kind Kind, number uint32, parts ...[]byte) error {
 	o.mu.Lock()
 	err := o.append(kind, number, parts)
 	o.mu.Unlock()
-	o.rouse()
+	o.wakeWriter()
 	return err
 }
 
@@ -64,7 +64,7 @@ func (o *Outbox) Send(w io.Writer, kind Kind, number uint32, parts ...[]byte) er
 		err = o.closed
 	}
 	if len(o.buf) > 0 || o.closed != nil {
-		o.rouse()
+		o.wakeWriter()
 	}
 	return err
 }
@@ -92,14 +92,14 @@ func (o *Outbox) append(kind Kind, number uint32, parts [][]byte) error {
 
 // flush writes what is in the buffer; mu is held, but not while writing.
 func (o *Outbox) flush(w io.Writer) {
-	const keep = 1 << 20 // a larger buffer, grown in a burst, is given back
+	const maxSpare = 1 << 20 // a larger buffer, grown in a burst, is given back
 	full := o.buf
 	o.buf, o.spare, o.writing = o.spare[:0], nil, true
 	o.mu.Unlock()
 	_, err := w.Write(full)
 	o.mu.Lock()
 	o.writing = false
-	if cap(full) <= keep {
+	if cap(full) <= maxSpare {
 		o.spare = full
 	}
 	if err != nil && o.closed == nil {
@@ -122,7 +122,7 @@ func (o *Outbox) Run(w io.Writer) {
 	}
 }
 
-func (o *Outbox) rouse() {
+func (o *Outbox) wakeWriter() {
 	select {
 	case o.wake <- struct{}{}:
 	default:
@@ -136,7 +136,7 @@ func (o *Outbox) Close(err error) {
 		o.closed = err
 	}
 	o.mu.Unlock()
-	o.rouse()
+	o.wakeWriter()
 }
 
 // Frame is one frame as it was read. The body is the reader's to keep.
@@ -148,7 +148,7 @@ type Frame struct {
 
 // ReadFrame reads the next frame.
 func ReadFrame(r *bufio.Reader) (Frame, error) {
-	var header [frameHeader]byte
+	var header [frameHeaderSize]byte
 	if _, err := io.ReadFull(r, header[:]); err != nil {
 		return Frame{}, err
 	}

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// call is any kind.
-const call Kind = 4
+// testKind is any kind.
+const testKind Kind = 4
 
 func TestAddress_roundTrip(t *testing.T) {
 	a := Address{ID: NewServerID("eu-1.example", "6f1c2a3b-0000-4000-8000-000000000000"), Host: "10.0.0.1:7000"}
@@ -26,7 +26,7 @@ func TestAddress_roundTrip(t *testing.T) {
 }
 
 // raft issue 697: a follower that restores the same snapshot over and over is caught, one that makes progress is not.
-func TestOutbox_writesWhatWasPut(t *testing.T) {
+func TestOutbox_writesQueuedFramesInOrder(t *testing.T) {
 	o := NewOutbox()
 	done := make(chan struct{})
 	r, w := io.Pipe()
@@ -35,41 +35,41 @@ func TestOutbox_writesWhatWasPut(t *testing.T) {
 		close(done)
 	}()
 	for i := range uint32(1000) {
-		if err := o.Put(call, i, []byte("a"), []byte("bc")); err != nil {
+		if err := o.Put(testKind, i, []byte("a"), []byte("bc")); err != nil {
 			t.Fatalf("put: %v", err)
 		}
 	}
 	frames := bufio.NewReader(r)
 	for i := range uint32(1000) {
 		f, err := ReadFrame(frames)
-		if err != nil || f.Kind != call || f.Number != i || string(f.Body) != "abc" {
+		if err != nil || f.Kind != testKind || f.Number != i || string(f.Body) != "abc" {
 			t.Fatalf("frame %d: %+v, %v", i, f, err)
 		}
 	}
 	o.Close(io.EOF)
 	<-done
-	if err := o.Put(call, 1); !errors.Is(err, io.EOF) {
+	if err := o.Put(testKind, 1); !errors.Is(err, io.EOF) {
 		t.Errorf("put after close: %v", err)
 	}
 }
 
-func TestOutbox_isBounded(t *testing.T) {
+func TestOutbox_limitsBufferSize(t *testing.T) {
 	o := NewOutbox()
 	body := make([]byte, 1<<20)
 	for range maxOutbox >> 20 {
-		if err := o.Put(call, 1, body); err != nil {
+		if err := o.Put(testKind, 1, body); err != nil {
 			if !errors.Is(err, errOutboxFull) {
 				t.Fatal(err)
 			}
 			return
 		}
 	}
-	if err := o.Put(call, 1, body); !errors.Is(err, errOutboxFull) {
+	if err := o.Put(testKind, 1, body); !errors.Is(err, errOutboxFull) {
 		t.Errorf("a peer that does not read: %v, want %v", err, errOutboxFull)
 	}
 }
 
-func TestReadFrame_refusesHugeFrames(t *testing.T) {
+func TestReadFrame_rejectsOversizedFrames(t *testing.T) {
 	header := binary.BigEndian.AppendUint32(nil, maxFrame+1)
 	if _, err := ReadFrame(bufio.NewReader(bytes.NewReader(append(header, 1, 0, 0, 0, 0)))); err == nil {
 		t.Error("a frame over the bound was read")
@@ -94,7 +94,7 @@ func FuzzReadFrame(f *testing.F) {
 }
 
 func FuzzReadHello(f *testing.F) {
-	f.Add(hello(Address{ID: "a-1", Host: "h:1"}, Address{ID: "b-2", Host: "h:2"}))
+	f.Add(encodeHello(Address{ID: "a-1", Host: "h:1"}, Address{ID: "b-2", Host: "h:2"}))
 	f.Fuzz(func(_ *testing.T, raw []byte) {
 		_, _, _ = readHello(bytes.NewReader(raw))
 	})

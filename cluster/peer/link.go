@@ -40,10 +40,10 @@ const (
 
 var (
 	errFenced = errors.New("this node has cut itself off from its peers")
-	// errElse is a node that answers at the address of another one.
-	errElse = errors.New("another node than the one called is at this address")
-	// errFormer is this node under the incarnation of a data directory that it no longer has.
-	errFormer = errors.New("this node lost the data directory that is called")
+	// errWrongNode is a node that answers at the address of another one.
+	errWrongNode = errors.New("another node than the one called is at this address")
+	// errOldIncarnation is this node under the incarnation of a data directory that it no longer has.
+	errOldIncarnation = errors.New("this node lost the data directory that is called")
 )
 
 // Conn is an accepted connection, and who is at its other end, as certificate and hello say.
@@ -60,18 +60,18 @@ type Config struct {
 	// Dial opens a TCP connection to an IP address and port.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Resolve looks the IP addresses of a host name up.
-	Resolve func(ctx context.Context, host string) ([]string, error)
-	Logger  *slog.Logger
-	Refused func() // counts those who may not connect to this node
-	// Bar returns nil for a node of this cluster that may connect, else the answer to its first call; nil: all may.
-	Bar func(from Address) []byte
+	Resolve  func(ctx context.Context, host string) ([]string, error)
+	Logger   *slog.Logger
+	OnReject func() // counts those who may not connect to this node
+	// CheckBlocked returns nil for a node of this cluster that may connect, else the answer to its first call; nil: all may.
+	CheckBlocked func(from Address) []byte
 }
 
 // Link is the node's side of every connection to its peers: one listener, mutual TLS 1.3 in which both ends check region
 // and cluster before a byte is exchanged, and a fence that cuts everything at once.
 type Link struct {
 	config Config
-	book   *book
+	book   *addressBook
 
 	certificates certificateState
 	warnings     throttle
@@ -91,28 +91,28 @@ type Link struct {
 // NewLink makes a link that can dial; Serve makes it accept.
 func NewLink(config Config) *Link {
 	return &Link{
-		config: config, book: newBook(config.Resolve),
+		config: config, book: newAddressBook(config.Resolve),
 		streams: make(chan net.Conn), stopped: make(chan struct{}), conns: make(map[net.Conn]raft.ServerID),
 	}
 }
 
-// Met records the address that a node announced itself, as callers do in their hello.
-func (l *Link) Met(node Address) { l.book.met(node) }
+// RecordAddress records the address that a node announced itself, as callers do in their hello.
+func (l *Link) RecordAddress(node Address) { l.book.set(node) }
 
-// Heard records an address of a node that another node reported. What this node has learned directly takes precedence.
-func (l *Link) Heard(node Address) { l.book.heard(node) }
+// RecordReportedAddress records an address of a node that another node reported. What this node has learned directly takes precedence.
+func (l *Link) RecordReportedAddress(node Address) { l.book.setIfUnknown(node) }
 
-// Places lists where this node has met others, as id@host:port.
-func (l *Link) Places() []string { return l.book.list() }
+// KnownAddresses lists where this node has met others, as id@host:port.
+func (l *Link) KnownAddresses() []string { return l.book.list() }
 
-// Where returns the host:port at which a node was last met, or "".
-func (l *Link) Where(id raft.ServerID) string { return l.book.where(id) }
+// LastAddress returns the host:port at which a node was last met, or "".
+func (l *Link) LastAddress(id raft.ServerID) string { return l.book.lastAddress(id) }
 
 // Serve accepts connections until Fence. onCall and onWatch own the connections given to them and return when those end.
 func (l *Link) Serve(onCall, onWatch func(Conn)) {
 	l.onCall, l.onWatch = onCall, onWatch
 	l.done.Go(l.accept)
-	l.done.Go(l.recheck)
+	l.done.Go(l.recheckCertificates)
 }
 
 func (l *Link) accept() {
@@ -134,37 +134,37 @@ func (l *Link) accept() {
 			_ = conn.Close()
 			continue
 		}
-		tracked, err := l.track(conn, peerSilence)
+		tracked, err := l.track(conn, peerAckTimeout)
 		if err != nil {
 			<-slots
 			continue
 		}
-		l.done.Go(func() { l.admit(tracked, func() { <-slots }) })
+		l.done.Go(func() { l.handleConn(tracked, func() { <-slots }) })
 	}
 }
 
-// admit proves who is calling and hands the connection to its protocol.
-func (l *Link) admit(conn net.Conn, admitted func()) {
+// handleConn proves who is calling and hands the connection to its protocol.
+func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 	config := l.config.Credentials.ServerConfig()
 	config.NextProtos = []string{ProtocolRaft, ProtocolCall, ProtocolWatch}
 	secure := tls.Server(conn, config)
-	from, err := l.welcome(secure)
-	admitted()
+	from, err := l.serverHandshake(secure)
+	handshakeDone()
 	if err != nil {
 		_ = conn.Close()
-		l.refuse(conn.RemoteAddr(), err)
+		l.reportRejection(conn.RemoteAddr(), err)
 		return
 	}
-	if l.config.Bar != nil {
-		if answer := l.config.Bar(from); answer != nil {
-			turnAway(secure, answer)
+	if l.config.CheckBlocked != nil {
+		if response := l.config.CheckBlocked(from); response != nil {
+			rejectBlocked(secure, response)
 			return
 		}
 	}
-	proved(secure)
-	l.know(conn, from.ID)
-	l.Met(from)
-	l.book.called(from, conn.RemoteAddr())
+	recordPeerCertificate(secure)
+	l.setCaller(conn, from.ID)
+	l.RecordAddress(from)
+	l.book.recordRemoteIP(from, conn.RemoteAddr())
 	switch secure.ConnectionState().NegotiatedProtocol {
 	case ProtocolRaft:
 		select {
@@ -183,31 +183,31 @@ func (l *Link) admit(conn net.Conn, admitted func()) {
 	}
 }
 
-// turnAway answers the first call of a node that may not connect, so that its operator reads why, and ends the connection.
-func turnAway(conn *tls.Conn, answer []byte) {
+// rejectBlocked answers the first call of a node that may not connect, so that its operator reads why, and ends the connection.
+func rejectBlocked(conn *tls.Conn, response []byte) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(time.Second))
 	if conn.ConnectionState().NegotiatedProtocol != ProtocolCall {
 		return
 	}
 	if first, err := ReadFrame(bufio.NewReader(conn)); err == nil {
-		_ = NewOutbox().Send(conn, Answer, first.Number, answer)
+		_ = NewOutbox().Send(conn, KindResponse, first.Number, response)
 	}
 }
 
-// refuse reports a caller that was turned away. A connection that broke is no refusal, and neither is a call for a former
+// reportRejection reports a caller that was turned away. A connection that broke is no refusal, and neither is a call for a former
 // life of this node: the others make it until they know that this node came back without its data.
-func (l *Link) refuse(remote net.Addr, err error) {
-	var broken net.Error
+func (l *Link) reportRejection(remote net.Addr, err error) {
+	var netErr net.Error
 	switch {
-	case errors.Is(err, errFormer):
+	case errors.Is(err, errOldIncarnation):
 		l.config.Logger.Debug("refused a peer connection", "remote", remote.String(), "error", err)
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, net.ErrClosed), errors.As(err, &broken) && broken.Timeout():
+	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, net.ErrClosed), errors.As(err, &netErr) && netErr.Timeout():
 	default:
-		l.config.Refused()
+		l.config.OnReject()
 		host, _, _ := net.SplitHostPort(remote.String())
 		if isRejection(err) {
-			err = rejectionBy("the caller")
+			err = newRejectionError("the caller")
 		}
 		if l.warnings.allow(host + " " + err.Error()) {
 			l.config.Logger.Warn("refused a peer connection", "remote", remote.String(), "error", err)
@@ -215,8 +215,8 @@ func (l *Link) refuse(remote net.Addr, err error) {
 	}
 }
 
-// welcome shakes hands and reads the caller's hello: whom it calls, and who it is.
-func (l *Link) welcome(conn *tls.Conn) (Address, error) {
+// serverHandshake shakes hands and reads the caller's hello: whom it calls, and who it is.
+func (l *Link) serverHandshake(conn *tls.Conn) (Address, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()
 	if err := conn.HandshakeContext(ctx); err != nil {
@@ -229,15 +229,15 @@ func (l *Link) welcome(conn *tls.Conn) (Address, error) {
 	if err := conn.SetReadDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return Address{}, err
 	}
-	called, caller, err := readHello(conn)
+	target, caller, err := readHello(conn)
 	if err != nil {
 		return Address{}, err
 	}
-	if self := l.config.Self.ID; called.ID != "" && called.ID != self {
-		if NodeName(called.ID) == NodeName(self) {
-			return Address{}, fmt.Errorf("%w: %s was called, this is %s", errFormer, called.ID, self)
+	if self := l.config.Self.ID; target.ID != "" && target.ID != self {
+		if NodeName(target.ID) == NodeName(self) {
+			return Address{}, fmt.Errorf("%w: %s was called, this is %s", errOldIncarnation, target.ID, self)
 		}
-		return Address{}, fmt.Errorf("%w: %s was called, this is %s", errElse, called.ID, self)
+		return Address{}, fmt.Errorf("%w: %s was called, this is %s", errWrongNode, target.ID, self)
 	}
 	if NodeName(caller.ID) != identity.Node {
 		return Address{}, fmt.Errorf("node %q calls itself %q", identity.Node, caller.ID)
@@ -245,8 +245,8 @@ func (l *Link) welcome(conn *tls.Conn) (Address, error) {
 	return caller, conn.SetReadDeadline(time.Time{})
 }
 
-// nextTry is how long an address has for answering before the next one is tried beside it.
-const nextTry = 250 * time.Millisecond
+// fallbackDelay is how long an address has for answering before the next one is tried beside it.
+const fallbackDelay = 250 * time.Millisecond
 
 var errNoAddress = errors.New("no address was found")
 
@@ -254,25 +254,25 @@ var errNoAddress = errors.New("no address was found")
 func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	type meeting struct {
+	type dialResult struct {
 		conn *tls.Conn
 		err  error
 	}
-	meetings := make(chan meeting)
+	results := make(chan dialResult)
 	try := func(at endpoint) {
-		conn, err := l.meet(ctx, protocol, to, at.address)
+		conn, err := l.dialAddress(ctx, protocol, to, at.address)
 		if err == nil {
-			l.book.arrived(at)
+			l.book.recordSuccess(at)
 		}
 		select {
-		case meetings <- meeting{conn, err}:
+		case results <- dialResult{conn, err}:
 		case <-ctx.Done(): // another address was quicker
 			if conn != nil {
 				_ = conn.NetConn().Close()
 			}
 		}
 	}
-	found := l.book.find(ctx, to)
+	found := l.book.endpoints(ctx, to)
 	tried := map[string]bool{}
 	var failed error
 	var waiting []endpoint
@@ -282,7 +282,7 @@ func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn
 			go try(waiting[0])
 			waiting = waiting[1:]
 			running++
-			next = time.After(nextTry)
+			next = time.After(fallbackDelay)
 		}
 		// Who dials again finds what a slow name server says meanwhile.
 		if running == 0 && (found == nil || len(tried) > 0 && next == nil) {
@@ -302,7 +302,7 @@ func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn
 				tried[at.address] = true
 				waiting = append(waiting, at)
 			}
-		case m := <-meetings:
+		case m := <-results:
 			if m.err == nil {
 				return m.conn, nil
 			}
@@ -316,17 +316,17 @@ func (l *Link) Dial(ctx context.Context, protocol string, to Address) (*tls.Conn
 	}
 }
 
-// meet opens a connection to an IP address and port, and makes sure that the node is there.
-func (l *Link) meet(ctx context.Context, protocol string, to Address, at string) (*tls.Conn, error) {
-	conn, err := l.config.Dial(ctx, at)
+// dialAddress opens a connection to an IP address and port, and makes sure that the node is there.
+func (l *Link) dialAddress(ctx context.Context, protocol string, to Address, address string) (*tls.Conn, error) {
+	conn, err := l.config.Dial(ctx, address)
 	if err != nil {
 		return nil, fmt.Errorf("dial peer: %w", err)
 	}
-	silence := peerSilence
+	timeout := peerAckTimeout
 	if protocol == ProtocolRaft {
-		silence = streamSilence
+		timeout = raftAckTimeout
 	}
-	tracked, err := l.track(conn, silence)
+	tracked, err := l.track(conn, timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -339,46 +339,46 @@ func (l *Link) meet(ctx context.Context, protocol string, to Address, at string)
 	secure := tls.Client(tracked, config)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		_ = tracked.Close()
-		l.noteFailure(to, err)
-		return nil, fmt.Errorf("meet peer %s: %w", at, err)
+		l.recordFailure(to, err)
+		return nil, fmt.Errorf("meet peer %s: %w", address, err)
 	}
 	if secure.ConnectionState().NegotiatedProtocol != protocol {
 		_ = tracked.Close()
-		return nil, fmt.Errorf("meet peer %s: it does not speak %s", at, protocol)
+		return nil, fmt.Errorf("meet peer %s: it does not speak %s", address, protocol)
 	}
-	if _, err := secure.Write(hello(to, l.config.Self)); err != nil {
+	if _, err := secure.Write(encodeHello(to, l.config.Self)); err != nil {
 		_ = tracked.Close()
-		return nil, fmt.Errorf("greet peer %s: %w", at, err)
+		return nil, fmt.Errorf("greet peer %s: %w", address, err)
 	}
-	proved(secure)
+	recordPeerCertificate(secure)
 	return secure, nil
 }
 
-func hello(called, caller Address) []byte {
+func encodeHello(target, caller Address) []byte {
 	var w wire.Writer
-	w.Text(string(called.ID))
+	w.Text(string(target.ID))
 	w.Text(string(caller.ID))
 	w.Text(caller.Host)
 	return append(binary.BigEndian.AppendUint16(nil, uint16(len(w.Bytes()))), w.Bytes()...) //nolint:gosec // names are short
 }
 
-func readHello(r io.Reader) (called, caller Address, err error) {
+func readHello(r io.Reader) (target, caller Address, err error) {
 	var size [2]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {
-		return called, caller, err
+		return target, caller, err
 	}
 	n := binary.BigEndian.Uint16(size[:])
 	if n > maxHello {
-		return called, caller, fmt.Errorf("hello of %d bytes", n)
+		return target, caller, fmt.Errorf("hello of %d bytes", n)
 	}
 	text := make([]byte, n)
 	if _, err := io.ReadFull(r, text); err != nil {
-		return called, caller, err
+		return target, caller, err
 	}
 	fields := wire.NewReader(string(text))
-	called.ID = raft.ServerID(fields.Text())
+	target.ID = raft.ServerID(fields.Text())
 	caller = Address{ID: raft.ServerID(fields.Text()), Host: fields.Text()}
-	return called, caller, fields.Done()
+	return target, caller, fields.Done()
 }
 
 // Fence closes the listener and every connection, and refuses new ones: to the peers this node is gone. Only this makes
@@ -402,8 +402,8 @@ func (l *Link) Fence() {
 	}
 }
 
-// know notes who called on a connection.
-func (l *Link) know(conn net.Conn, id raft.ServerID) {
+// setCaller notes who called on a connection.
+func (l *Link) setCaller(conn net.Conn, id raft.ServerID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if _, open := l.conns[conn]; open {
@@ -411,17 +411,17 @@ func (l *Link) know(conn net.Conn, id raft.ServerID) {
 	}
 }
 
-// Cut closes every connection on which a server called.
-func (l *Link) Cut(id raft.ServerID) {
+// Disconnect closes every connection on which a server called.
+func (l *Link) Disconnect(id raft.ServerID) {
 	l.mu.Lock()
-	var cut []net.Conn
+	var matched []net.Conn
 	for conn, caller := range l.conns {
 		if caller == id {
-			cut = append(cut, conn)
+			matched = append(matched, conn)
 		}
 	}
 	l.mu.Unlock()
-	for _, conn := range cut {
+	for _, conn := range matched {
 		_ = conn.Close()
 	}
 }
@@ -450,11 +450,11 @@ func (c *trackedConn) Close() error {
 // doubles its pauses for minutes, and would go on waiting long after a partition has healed. raft sends snapshots on its
 // connections, and a peer with a slow disk may be a while in taking them.
 const (
-	peerSilence   = time.Second
-	streamSilence = 5 * time.Second
+	peerAckTimeout = time.Second
+	raftAckTimeout = 5 * time.Second
 )
 
-func giveUpAfter(conn net.Conn, silence time.Duration) {
+func setTCPUserTimeout(conn net.Conn, timeout time.Duration) {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
 		return
@@ -464,13 +464,13 @@ func giveUpAfter(conn net.Conn, silence time.Duration) {
 		return
 	}
 	_ = raw.Control(func(fd uintptr) {
-		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(silence.Milliseconds()))
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
 	})
 }
 
-func (l *Link) track(conn net.Conn, silence time.Duration) (net.Conn, error) {
+func (l *Link) track(conn net.Conn, timeout time.Duration) (net.Conn, error) {
 	tracked := &trackedConn{Conn: conn, link: l}
-	giveUpAfter(conn, silence)
+	setTCPUserTimeout(conn, timeout)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.fenced {
@@ -484,8 +484,8 @@ func (l *Link) track(conn net.Conn, silence time.Duration) (net.Conn, error) {
 // streamLayer gives raft's transport its connections.
 type streamLayer struct{ *Link }
 
-// Streams returns raft's side of the link.
-func (l *Link) Streams() raft.StreamLayer { return streamLayer{l} }
+// StreamLayer returns raft's side of the link.
+func (l *Link) StreamLayer() raft.StreamLayer { return streamLayer{l} }
 
 // Accept implements net.Listener.
 func (s streamLayer) Accept() (net.Conn, error) {
@@ -519,7 +519,7 @@ func (s streamLayer) Dial(server raft.ServerAddress, timeout time.Duration) (net
 		return conn, nil
 	}
 	near, far := net.Pipe()
-	tracked, err := s.track(near, peerSilence)
+	tracked, err := s.track(near, peerAckTimeout)
 	if err != nil {
 		return nil, err
 	}

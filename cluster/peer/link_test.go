@@ -18,27 +18,27 @@ import (
 	"domicile/internal/seal"
 )
 
-// authority signs nodes for one region.
-type authority struct {
+// testCA signs nodes for one region.
+type testCA struct {
 	t    *testing.T
 	cert []byte
 	key  seal.Secret
 
-	resolve func(ctx context.Context, host string) ([]string, error)
-	refused atomic.Int64
+	resolve  func(ctx context.Context, host string) ([]string, error)
+	rejected atomic.Int64
 }
 
-func newAuthority(t *testing.T, region string) *authority {
+func newTestCA(t *testing.T, region string) *testCA {
 	t.Helper()
 	cert, key, err := seal.NewAuthority(region, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &authority{t: t, cert: cert, key: key}
+	return &testCA{t: t, cert: cert, key: key}
 }
 
 // listen makes the link of a node, which counts the calls that reach it.
-func (a *authority) listen(node, incarnation string, calls chan<- Conn) *Link {
+func (a *testCA) listen(node, incarnation string, calls chan<- Conn) *Link {
 	a.t.Helper()
 	cert, key, err := seal.IssueNode(a.cert, a.key, node, nil, time.Now(), time.Hour)
 	if err != nil {
@@ -65,9 +65,9 @@ func (a *authority) listen(node, incarnation string, calls chan<- Conn) *Link {
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		},
-		Resolve: a.resolve,
-		Logger:  slog.New(slog.DiscardHandler),
-		Refused: func() { a.refused.Add(1) },
+		Resolve:  a.resolve,
+		Logger:   slog.New(slog.DiscardHandler),
+		OnReject: func() { a.rejected.Add(1) },
 	})
 	l.Serve(func(from Conn) {
 		calls <- from
@@ -80,8 +80,8 @@ func (a *authority) listen(node, incarnation string, calls chan<- Conn) *Link {
 	return l
 }
 
-// ends reports whether the other side closes the connection.
-func ends(t *testing.T, conn net.Conn) bool {
+// closedByPeer reports whether the other side closes the connection.
+func closedByPeer(t *testing.T, conn net.Conn) bool {
 	t.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
 		return true
@@ -90,8 +90,8 @@ func ends(t *testing.T, conn net.Conn) bool {
 	return err != nil && !errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-func TestLink_knowsWhoCalls(t *testing.T) {
-	eu := newAuthority(t, "eu")
+func TestLink_identifiesCaller(t *testing.T) {
+	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
 	conn, err := a.Dial(t.Context(), ProtocolCall, b.config.Self)
@@ -105,15 +105,15 @@ func TestLink_knowsWhoCalls(t *testing.T) {
 }
 
 // A dial that is given up while addresses are looked for is an error, never a nil connection.
-func TestLink_dialGivenUp(t *testing.T) {
-	eu := newAuthority(t, "eu")
+func TestLink_canceledDialReturnsError(t *testing.T) {
+	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for range 64 { // so many that the search sometimes ends first
-		all.Go(func() {
+		wg.Go(func() {
 			for range 500 {
 				if conn, err := a.Dial(ctx, ProtocolCall, b.config.Self); conn != nil || !errors.Is(err, context.Canceled) {
 					t.Errorf("connection %v, error %v", conn, err)
@@ -122,26 +122,26 @@ func TestLink_dialGivenUp(t *testing.T) {
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 }
 
 // A node that lost its disk is somebody else: it must neither store nor vote in the name of its former self.
-func TestLink_anotherIncarnationIsRefused(t *testing.T) {
-	eu := newAuthority(t, "eu")
+func TestLink_rejectsCallToOldIncarnation(t *testing.T) {
+	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "2", calls)
-	former := Address{ID: NewServerID("b", "1"), Host: b.config.Self.Host}
-	conn, err := a.Dial(t.Context(), ProtocolCall, former)
+	oldAddress := Address{ID: NewServerID("b", "1"), Host: b.config.Self.Host}
+	conn, err := a.Dial(t.Context(), ProtocolCall, oldAddress)
 	if err != nil {
 		return
 	}
-	if !ends(t, conn) {
+	if !closedByPeer(t, conn) {
 		t.Error("the new incarnation took a call for the former one")
 	}
 }
 
-func TestLink_anotherNodeIsRefused(t *testing.T) {
-	eu := newAuthority(t, "eu")
+func TestLink_rejectsWrongNodeAtAddress(t *testing.T) {
+	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
 	wrong := Address{ID: NewServerID("c", "1"), Host: b.config.Self.Host}
@@ -151,8 +151,8 @@ func TestLink_anotherNodeIsRefused(t *testing.T) {
 }
 
 // A caller cannot take another name than its certificate's.
-func TestLink_borrowedNameIsRefused(t *testing.T) {
-	eu := newAuthority(t, "eu")
+func TestLink_rejectsNameThatDiffersFromCertificate(t *testing.T) {
+	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
 	a.config.Self.ID = NewServerID("c", "1")
@@ -160,22 +160,22 @@ func TestLink_borrowedNameIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !ends(t, conn) {
+	if !closedByPeer(t, conn) {
 		t.Error("a call under a borrowed name was taken")
 	}
 }
 
-func TestLink_foreignRegionIsRefused(t *testing.T) {
+func TestLink_rejectsOtherRegion(t *testing.T) {
 	calls := make(chan Conn, 1)
-	us, eu := newAuthority(t, "us").listen("a", "1", calls), newAuthority(t, "eu").listen("b", "1", calls)
+	us, eu := newTestCA(t, "us").listen("a", "1", calls), newTestCA(t, "eu").listen("b", "1", calls)
 	_, err := us.Dial(t.Context(), ProtocolCall, Address{Host: eu.config.Self.Host})
 	if err == nil || !strings.Contains(err.Error(), `region "eu"`) {
 		t.Errorf("call to another region: %v, want a refusal that names it", err)
 	}
 }
 
-func TestLink_fenceCutsEverything(t *testing.T) {
-	eu := newAuthority(t, "eu")
+func TestLink_fenceClosesAndPreventsConnections(t *testing.T) {
+	eu := newTestCA(t, "eu")
 	calls := make(chan Conn, 1)
 	a, b := eu.listen("a", "1", calls), eu.listen("b", "1", calls)
 	conn, err := a.Dial(t.Context(), ProtocolCall, b.config.Self)
@@ -184,7 +184,7 @@ func TestLink_fenceCutsEverything(t *testing.T) {
 	}
 	<-calls
 	b.Fence()
-	if !ends(t, conn) {
+	if !closedByPeer(t, conn) {
 		t.Error("a connection survived the fence")
 	}
 	if _, err := a.Dial(t.Context(), ProtocolCall, b.config.Self); !errors.Is(err, syscall.ECONNREFUSED) {

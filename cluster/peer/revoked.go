@@ -8,17 +8,17 @@ import (
 	"time"
 )
 
-// recheckEvery is how long a connection may outlast the trust in its certificate.
-const recheckEvery = 2 * time.Second
+// recheckInterval is how long a connection may outlast the trust in its certificate.
+const recheckInterval = 2 * time.Second
 
-// proved notes with which certificate the other end of a connection shook hands.
-func proved(conn *tls.Conn) {
+// recordPeerCertificate notes with which certificate the other end of a connection shook hands.
+func recordPeerCertificate(conn *tls.Conn) {
 	conn.NetConn().(*trackedConn).certificate.Store(conn.ConnectionState().PeerCertificates[0])
 }
 
-// recheck closes connections whose certificate was revoked, or whose authority was dropped, until the fence.
-func (l *Link) recheck() {
-	ticker := time.NewTicker(recheckEvery)
+// recheckCertificates closes connections whose certificate was revoked, or whose authority was dropped, until the fence.
+func (l *Link) recheckCertificates() {
+	ticker := time.NewTicker(recheckInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -28,14 +28,14 @@ func (l *Link) recheck() {
 		}
 		l.checkCredentials()
 		authorities := l.config.Credentials.Authorities()
-		for _, conn := range l.open() {
+		for _, conn := range l.openConns() {
 			tracked := conn.(*trackedConn)
 			certificate := tracked.certificate.Load()
 			if certificate == nil || tracked.checked == authorities {
 				continue
 			}
 			tracked.checked = authorities
-			if err := authorities.Trust(certificate); err != nil {
+			if err := authorities.CheckTrusted(certificate); err != nil {
 				l.config.Logger.Warn("closed a peer connection", "remote", conn.RemoteAddr().String(), "error", err)
 				_ = conn.Close()
 			}
@@ -43,7 +43,7 @@ func (l *Link) recheck() {
 	}
 }
 
-func (l *Link) open() []net.Conn {
+func (l *Link) openConns() []net.Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Collect(maps.Keys(l.conns))

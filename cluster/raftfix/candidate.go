@@ -33,14 +33,14 @@ func (t *Transport) admitCandidate(rpc raft.RPC) {
 	}
 }
 
-var errNoVote = errors.New("this node has no vote")
+var errNotVoter = errors.New("this node has no vote")
 
 // checkVoter keeps a node without a vote from asking for votes, which the other nodes no longer check. A late TimeoutNow makes
 // even such a node a candidate (raft issue 727).
 func (t *Transport) checkVoter(header raft.RPCHeader) error {
 	isSelf := func(s raft.Server) bool { return s.Suffrage == raft.Voter && string(s.ID) == string(header.ID) }
 	if r := t.raft.Load(); r == nil || !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, isSelf) {
-		return errNoVote
+		return errNotVoter
 	}
 	return nil
 }

@@ -2,11 +2,11 @@ package raftfix
 
 import "github.com/hashicorp/raft"
 
-// BoundCommit limits the commit index of a request to the entries that the request covers (raft issue 733).
+// LimitCommitIndex limits the commit index of a request to the entries that the request covers (raft issue 733).
 //
 // A follower commits up to the leader's index whatever its own log holds there. A former leader may hold entries there that
 // were never committed.
-func BoundCommit(args *raft.AppendEntriesRequest) {
+func LimitCommitIndex(args *raft.AppendEntriesRequest) {
 	covered := args.PrevLogEntry
 	if n := len(args.Entries); n > 0 {
 		covered = args.Entries[n-1].Index

@@ -8,7 +8,7 @@ import (
 
 // A former leader that comes back holds entries that were never committed. It must not apply them because its successor, which has
 // sent it nothing yet, has committed others in their place.
-func TestTransport_commitsOnlyWhatItCovers(t *testing.T) {
+func TestLimitCommitIndex_stopsAtLastEntryOfRequest(t *testing.T) {
 	for _, test := range []struct{ prev, last, commit, want uint64 }{
 		{prev: 3, commit: 7, want: 3}, {prev: 3, last: 5, commit: 7, want: 5}, {prev: 3, last: 9, commit: 7, want: 7}, {prev: 7, commit: 7, want: 7}, {},
 	} {
@@ -16,7 +16,7 @@ func TestTransport_commitsOnlyWhatItCovers(t *testing.T) {
 		for index := test.prev + 1; index <= test.last; index++ {
 			args.Entries = append(args.Entries, &raft.Log{Index: index})
 		}
-		if BoundCommit(args); args.LeaderCommitIndex != test.want {
+		if LimitCommitIndex(args); args.LeaderCommitIndex != test.want {
 			t.Errorf("%+v commits %d", test, args.LeaderCommitIndex)
 		}
 	}

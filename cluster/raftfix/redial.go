@@ -40,14 +40,14 @@ func (t *Transport) RequestPreVote(
 //
 // raft requests each vote once, so a lost request costs an election timeout. Each attempt removes one connection from the pool.
 func redial(request func() error) error {
-	began := time.Now()
+	start := time.Now()
 	err := request()
-	for try := 0; try < MaxPool && isBroken(err) && time.Since(began) < redialWindow; try++ {
+	for try := 0; try < MaxPool && isBrokenConn(err) && time.Since(start) < redialWindow; try++ {
 		err = request()
 	}
 	return err
 }
 
-func isBroken(err error) bool {
+func isBrokenConn(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 )
 
-func TestRedial_repeatsOnlyAfterBrokenConnections(t *testing.T) {
+func TestRedial_retriesOnlyBrokenConnections(t *testing.T) {
 	tests := map[string]struct {
 		results  []error
 		attempts int

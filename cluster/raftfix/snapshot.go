@@ -16,7 +16,7 @@ func (t *Transport) handleSnapshot(rpc raft.RPC) {
 	heartbeat := t.call(raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: args.RPCHeader, Term: args.Term}})
 	result, ok := heartbeat.Response.(*raft.AppendEntriesResponse)
 	if r := t.raft.Load(); !ok || !result.Success || r == nil || r.AppliedIndex() <= args.LastLogIndex {
-		t.install(rpc, args)
+		t.installSnapshot(rpc, args)
 		return
 	}
 	go func() {
@@ -25,10 +25,10 @@ func (t *Transport) handleSnapshot(rpc raft.RPC) {
 	}()
 }
 
-// install stops the node if its log contradicts the snapshot that raft has installed (raft issue 697).
+// installSnapshot stops the node if its log contradicts the snapshot that raft has installed (raft issue 697).
 //
 // raft keeps such a log, and then rejects all entries. The next start deletes the log, so nothing may be appended to it until then.
-func (t *Transport) install(rpc raft.RPC, args *raft.InstallSnapshotRequest) {
+func (t *Transport) installSnapshot(rpc raft.RPC, args *raft.InstallSnapshotRequest) {
 	response := t.call(rpc)
 	var entry raft.Log
 	result, ok := response.Response.(*raft.InstallSnapshotResponse)

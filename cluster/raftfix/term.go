@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-var errTermOver = errors.New("this node no longer leads in the term of the request")
+var errStaleTerm = errors.New("this node no longer leads in the term of the request")
 
 // checkTerm stops a request of a term in which this node no longer leads. There is no upstream issue.
 //
@@ -15,7 +15,7 @@ var errTermOver = errors.New("this node no longer leads in the term of the reque
 // built is sufficient. Their heartbeats would also keep followers from electing a new leader.
 func (t *Transport) checkTerm(term uint64) error {
 	if term != t.currentTerm() || t.raft.Load().State() != raft.Leader {
-		return errTermOver
+		return errStaleTerm
 	}
 	return nil
 }

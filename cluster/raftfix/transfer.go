@@ -45,12 +45,12 @@ type TransferWatch struct {
 
 // Observe takes the result of an attempt to append an entry in a term.
 func (w *TransferWatch) Observe(err error, term uint64) {
-	if elapsed := w.rejectedFor(err, term); elapsed > w.Limit {
+	if elapsed := w.recordResult(err, term); elapsed > w.Limit {
 		w.OnStuck(elapsed)
 	}
 }
 
-func (w *TransferWatch) rejectedFor(err error, term uint64) time.Duration {
+func (w *TransferWatch) recordResult(err error, term uint64) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !errors.Is(err, raft.ErrLeadershipTransferInProgress) {

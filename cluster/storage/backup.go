@@ -44,7 +44,7 @@ type backupLabel struct {
 	Founded *time.Time `json:"founded,omitempty"`
 }
 
-func (l backupLabel) line() []byte {
+func (l backupLabel) encode() []byte {
 	raw, err := json.Marshal(l)
 	if err != nil {
 		panic(err) // Strings, numbers and the ledger's times always marshal.
@@ -77,19 +77,19 @@ func ReadBackupLabel(r io.Reader) (BackupLabel, error) {
 // WriteBackup streams the whole ledger to w, sealed: a label line, then a sealed stream of the snapshot and its SHA-256,
 // with the line as AAD. The view must be of the given region and cluster. After an error what was written is useless.
 func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.Identity) error {
-	if have := view.Identity(); !id.SamePlace(seal.Identity{Region: have.Region, Cluster: have.Cluster}) {
+	if have := view.Identity(); !id.SameCluster(seal.Identity{Region: have.Region, Cluster: have.Cluster}) {
 		return fmt.Errorf("write backup: the ledger is of region %q cluster %s, not of region %q cluster %s",
 			have.Region, have.Cluster, id.Region, id.Cluster)
 	}
-	older := slices.DeleteFunc(slices.Compact(view.SecretKeys()), func(id string) bool { return id == keyring.ActiveID() })
+	older := slices.DeleteFunc(slices.Compact(view.SecretKeyIDs()), func(id string) bool { return id == keyring.ActiveID() })
 	line := backupLabel{label: label{
 		Region:  id.Region,
 		Cluster: id.Cluster,
 		Seq:     view.Seq(),
 		Time:    time.UnixMicro(int64(view.At())).UTC().Format(time.RFC3339Nano),
 		Key:     keyring.ActiveID(),
-		Also:    strings.Join(older[:min(len(older), maxAlso)], " "),
-	}, Founded: view.Founded().UTCOrNil()}.line()
+		Also:    strings.Join(older[:min(len(older), maxLabelKeys)], " "),
+	}, Founded: view.Founded().UTCOrNil()}.encode()
 	if _, err := w.Write(line); err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}
@@ -167,7 +167,7 @@ func Summarize(view *state.View) BackupSummary {
 	id := view.Identity()
 	s := BackupSummary{
 		Region: id.Region, Cluster: id.Cluster, Seq: view.Seq(), Time: time.UnixMicro(int64(view.At())).UTC(),
-		Digest: view.Digest(), Organizations: view.OrganizationCount(), Sessions: view.Sessions(),
+		Digest: view.Digest(), Organizations: view.OrganizationCount(), Sessions: view.SessionCount(),
 	}
 	for o := range view.Organizations() {
 		s.Users += count(o.AllUsers())

@@ -17,8 +17,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// backupView returns a ledger with n organizations that carry the marker.
-func backupView(t *testing.T, id seal.Identity, n int) *state.View {
+// newBackupView returns a ledger with n organizations that carry the marker.
+func newBackupView(t *testing.T, id seal.Identity, n int) *state.View {
 	t.Helper()
 	s := state.New(state.Identity{Region: id.Region, Cluster: id.Cluster})
 	for i := range n {
@@ -30,34 +30,34 @@ func backupView(t *testing.T, id seal.Identity, n int) *state.View {
 	return s.Publish()
 }
 
-func backupOf(t *testing.T, view *state.View, ring *seal.Keyring) []byte {
+func mustWriteBackup(t *testing.T, view *state.View, ring *seal.Keyring) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	if err := WriteBackup(&out, view, ring, ourID); err != nil {
+	if err := WriteBackup(&out, view, ring, testIdentity); err != nil {
 		t.Fatal(err)
 	}
 	return out.Bytes()
 }
 
-func TestBackupKeys_includeThoseOfSecrets(t *testing.T) {
-	old, s := seal.GenerateKeyring(), state.New(state.Identity{Region: ourID.Region, Cluster: ourID.Cluster})
-	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().In(ourID.Region, ourID.Cluster, ""), seal.NewSecret(marker))
+func TestBackupKeys_includesKeysOfSecrets(t *testing.T) {
+	old, s := seal.GenerateKeyring(), state.New(state.Identity{Region: testIdentity.Region, Cluster: testIdentity.Cluster})
+	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().SealContext(testIdentity.Region, testIdentity.Cluster, ""), seal.NewSecret(marker))
 	if err != nil {
 		t.Fatal(err)
 	}
 	state.Webhooks.Put(s, &directory.Webhook{ID: "hook", Secret: secret})
 	ring := old.Rotate()
-	if keys, err := BackupKeys(bytes.NewReader(backupOf(t, s.Publish(), ring))); err != nil || !slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
+	if keys, err := BackupKeys(bytes.NewReader(mustWriteBackup(t, s.Publish(), ring))); err != nil || !slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
 		t.Errorf("%q, %v", keys, err)
 	}
 }
 
-func TestBackupRoundTrip(t *testing.T) {
+func TestBackup_roundTrip(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	for _, organizations := range []int{0, 1, 5000} {
 		t.Run(fmt.Sprint(organizations), func(t *testing.T) {
-			view := backupView(t, ourID, organizations)
-			backup := backupOf(t, view, ring)
+			view := newBackupView(t, testIdentity, organizations)
+			backup := mustWriteBackup(t, view, ring)
 			if bytes.Contains(backup, []byte(marker)) {
 				t.Error("the backup holds clear text")
 			}
@@ -65,14 +65,14 @@ func TestBackupRoundTrip(t *testing.T) {
 			if err := view.Snapshot(&want); err != nil {
 				t.Fatal(err)
 			}
-			plain, err := ReadBackup(bytes.NewReader(backup), ring, ourID)
+			plain, err := ReadBackup(bytes.NewReader(backup), ring, testIdentity)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if err := iotest.TestReader(plain, want.Bytes()); err != nil {
 				t.Fatal(err)
 			}
-			summary, err := VerifyBackupOf(iotest.HalfReader(bytes.NewReader(backup)), ring, ourID)
+			summary, err := VerifyBackupOf(iotest.HalfReader(bytes.NewReader(backup)), ring, testIdentity)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -84,80 +84,80 @@ func TestBackupRoundTrip(t *testing.T) {
 	}
 }
 
-func TestBackupFirstLineIsReadable(t *testing.T) {
+func TestBackup_startsWithPlaintextLabel(t *testing.T) {
 	ring := seal.GenerateKeyring()
-	line, _, _ := strings.Cut(string(backupOf(t, backupView(t, ourID, 2), ring)), "\n")
+	line, _, _ := strings.Cut(string(mustWriteBackup(t, newBackupView(t, testIdentity, 2), ring)), "\n")
 	want := fmt.Sprintf(`domicile backup 1 {"region":"eu","cluster":"%s","seq":2,"time":"2026-03-01T09:30:00Z","key":"%s"}`,
-		ourID.Cluster, ring.ActiveID())
+		testIdentity.Cluster, ring.ActiveID())
 	if line != want {
 		t.Errorf("got  %s\nwant %s", line, want)
 	}
 }
 
-func TestBackupAfterKeyRotation(t *testing.T) {
+func TestBackup_verifiesAfterKeyRotation(t *testing.T) {
 	ring := seal.GenerateKeyring()
-	backup := backupOf(t, backupView(t, ourID, 10), ring)
-	if _, err := VerifyBackupOf(bytes.NewReader(backup), ring.Rotate(), ourID); err != nil {
+	backup := mustWriteBackup(t, newBackupView(t, testIdentity, 10), ring)
+	if _, err := VerifyBackupOf(bytes.NewReader(backup), ring.Rotate(), testIdentity); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestBackupRefusals(t *testing.T) {
+func TestVerifyBackupOf_rejectsInvalidBackups(t *testing.T) {
 	ring := seal.GenerateKeyring()
-	backup := backupOf(t, backupView(t, ourID, 10), ring)
-	us := seal.Identity{Region: "us", Cluster: ourID.Cluster}
+	backup := mustWriteBackup(t, newBackupView(t, testIdentity, 10), ring)
+	us := seal.Identity{Region: "us", Cluster: testIdentity.Cluster}
 	other := seal.Identity{Region: "eu", Cluster: "another"}
 	tests := map[string]struct {
-		backup []byte
-		ring   *seal.Keyring
-		id     seal.Identity
-		is     error
-		say    string
+		backup   []byte
+		ring     *seal.Keyring
+		id       seal.Identity
+		wantErr  error
+		wantText string
 	}{
 		"another region":   {backup, ring, us, errForeignFile, `region "eu"`},
-		"another cluster":  {backup, ring, other, errForeignFile, ourID.Cluster},
-		"another key ring": {backup, seal.GenerateKeyring(), ourID, seal.ErrUnknownKey, "add the key " + ring.ActiveID()},
+		"another cluster":  {backup, ring, other, errForeignFile, testIdentity.Cluster},
+		"another key ring": {backup, seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey, "add the key " + ring.ActiveID()},
 		"relabelled":       {bytes.Replace(backup, []byte(`"eu"`), []byte(`"us"`), 1), ring, us, seal.ErrNotAuthentic, ""},
-		"another seq":      {bytes.Replace(backup, []byte(`"seq":10`), []byte(`"seq":11`), 1), ring, ourID, seal.ErrNotAuthentic, ""},
-		"newer format":     {bytes.Replace(backup, []byte("backup 1 "), []byte("backup 2 "), 1), ring, ourID, nil, "a newer one"},
-		"a snapshot":       {bytes.Replace(backup, []byte("backup 1 "), []byte("snapshot 1 "), 1), ring, ourID, seal.ErrNotAuthentic, "no backup file"},
-		"an empty file":    {nil, ring, ourID, seal.ErrNotAuthentic, "cut"},
-		"something else":   {bytes.Repeat([]byte("x"), 5000), ring, ourID, seal.ErrNotAuthentic, "no backup file"},
-		"an endless label": {bytes.Repeat([]byte("domicile backup "), 500), ring, ourID, seal.ErrNotAuthentic, "too long"},
+		"another seq":      {bytes.Replace(backup, []byte(`"seq":10`), []byte(`"seq":11`), 1), ring, testIdentity, seal.ErrNotAuthentic, ""},
+		"newer format":     {bytes.Replace(backup, []byte("backup 1 "), []byte("backup 2 "), 1), ring, testIdentity, nil, "a newer one"},
+		"a snapshot":       {bytes.Replace(backup, []byte("backup 1 "), []byte("snapshot 1 "), 1), ring, testIdentity, seal.ErrNotAuthentic, "no backup file"},
+		"an empty file":    {nil, ring, testIdentity, seal.ErrNotAuthentic, "cut"},
+		"something else":   {bytes.Repeat([]byte("x"), 5000), ring, testIdentity, seal.ErrNotAuthentic, "no backup file"},
+		"an endless label": {bytes.Repeat([]byte("domicile backup "), 500), ring, testIdentity, seal.ErrNotAuthentic, "too long"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			_, err := VerifyBackupOf(bytes.NewReader(test.backup), test.ring, test.id)
-			wantErrorSaying(t, err, test.say)
-			if test.is != nil && !errors.Is(err, test.is) {
-				t.Errorf("answered %v, want %v", err, test.is)
+			assertErrorContains(t, err, test.wantText)
+			if test.wantErr != nil && !errors.Is(err, test.wantErr) {
+				t.Errorf("answered %v, want %v", err, test.wantErr)
 			}
 		})
 	}
 }
 
-func TestBackupOfAnotherLedger(t *testing.T) {
-	view := backupView(t, seal.Identity{Region: "us", Cluster: "c"}, 1)
+func TestWriteBackup_rejectsLedgerOfAnotherRegion(t *testing.T) {
+	view := newBackupView(t, seal.Identity{Region: "us", Cluster: "c"}, 1)
 	var out bytes.Buffer
-	wantErrorSaying(t, WriteBackup(&out, view, seal.GenerateKeyring(), ourID), `region "us"`)
+	assertErrorContains(t, WriteBackup(&out, view, seal.GenerateKeyring(), testIdentity), `region "us"`)
 	if out.Len() > 0 {
 		t.Error("something was written")
 	}
 }
 
-func TestBackupDamage(t *testing.T) {
+func TestBackup_detectsCorruption(t *testing.T) {
 	ring := seal.GenerateKeyring()
-	backup := backupOf(t, backupView(t, ourID, 3000), ring)
+	backup := mustWriteBackup(t, newBackupView(t, testIdentity, 3000), ring)
 	line := bytes.IndexByte(backup, '\n') + 1
 	for _, at := range []int{line, line + 10, line + 40, len(backup) / 2, len(backup) - 1} {
 		altered := bytes.Clone(backup)
 		altered[at] ^= 1
-		if _, err := VerifyBackupOf(bytes.NewReader(altered), ring, ourID); err == nil {
+		if _, err := VerifyBackupOf(bytes.NewReader(altered), ring, testIdentity); err == nil {
 			t.Errorf("byte %d of %d was altered: no error", at, len(backup))
 		}
 	}
 	for _, size := range []int{line, line + 37, line + 100, len(backup) / 2, len(backup) - 48, len(backup) - 1} {
-		plain, err := ReadBackup(bytes.NewReader(backup[:size]), ring, ourID)
+		plain, err := ReadBackup(bytes.NewReader(backup[:size]), ring, testIdentity)
 		if err == nil {
 			_, err = io.Copy(io.Discard, plain)
 		}
@@ -165,20 +165,20 @@ func TestBackupDamage(t *testing.T) {
 			t.Errorf("cut to %d of %d bytes: no error", size, len(backup))
 		}
 	}
-	if _, err := VerifyBackupOf(bytes.NewReader(append(bytes.Clone(backup), 'x')), ring, ourID); err == nil {
+	if _, err := VerifyBackupOf(bytes.NewReader(append(bytes.Clone(backup), 'x')), ring, testIdentity); err == nil {
 		t.Error("a byte was added: no error")
 	}
 }
 
 // What was sealed wrongly opens, but is noticed by its digest.
-func TestBackupDigest(t *testing.T) {
+func TestReadBackup_checksDigest(t *testing.T) {
 	ring := seal.GenerateKeyring()
-	line := label{Region: ourID.Region, Cluster: ourID.Cluster}.line(labelBackup)
+	line := label{Region: testIdentity.Region, Cluster: testIdentity.Cluster}.encode(labelBackup)
 	for name, content := range map[string]string{"none": "short", "wrong": strings.Repeat("x", 100_000)} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
 			out.Write(line)
-			stream, err := backupBox(ring, ourID).NewWriter(&out, line)
+			stream, err := backupBox(ring, testIdentity).NewWriter(&out, line)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -188,7 +188,7 @@ func TestBackupDigest(t *testing.T) {
 			if err := stream.Close(); err != nil {
 				t.Fatal(err)
 			}
-			plain, err := ReadBackup(&out, ring, ourID)
+			plain, err := ReadBackup(&out, ring, testIdentity)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -199,10 +199,10 @@ func TestBackupDigest(t *testing.T) {
 	}
 }
 
-func TestBackupWriteFails(t *testing.T) {
-	view := backupView(t, ourID, 3000)
+func TestWriteBackup_returnsWriteError(t *testing.T) {
+	view := newBackupView(t, testIdentity, 3000)
 	for _, room := range []int64{0, 50, 200, 70_000} {
-		err := WriteBackup(&shortWriter{room}, view, seal.GenerateKeyring(), ourID)
+		err := WriteBackup(&shortWriter{room}, view, seal.GenerateKeyring(), testIdentity)
 		if !errors.Is(err, io.ErrShortWrite) {
 			t.Errorf("with room for %d bytes: %v", room, err)
 		}
@@ -221,25 +221,25 @@ func (w *shortWriter) Write(p []byte) (int, error) {
 }
 
 // A backup restores into the replicated memory itself, not only into a scratch ledger.
-func TestBackupRestoresIntoFSM(t *testing.T) {
+func TestBackup_restoresIntoFSM(t *testing.T) {
 	ring := seal.GenerateKeyring()
-	view := backupView(t, ourID, 100)
-	plain, err := ReadBackup(bytes.NewReader(backupOf(t, view, ring)), ring, ourID)
+	view := newBackupView(t, testIdentity, 100)
+	plain, err := ReadBackup(bytes.NewReader(mustWriteBackup(t, view, ring)), ring, testIdentity)
 	if err != nil {
 		t.Fatal(err)
 	}
-	memory := fsm.New(view.Identity(), func(err error) { t.Error(err) })
-	if err := memory.Restore(io.NopCloser(plain)); err != nil {
+	machine := fsm.New(view.Identity(), func(err error) { t.Error(err) })
+	if err := machine.Restore(io.NopCloser(plain)); err != nil {
 		t.Fatal(err)
 	}
-	if memory.View().Digest() != view.Digest() {
+	if machine.View().Digest() != view.Digest() {
 		t.Error("another state came back")
 	}
 }
 
 func FuzzReadLabel(f *testing.F) {
 	good := label{Region: "eu", Cluster: "c", Seq: 7, Time: "t", Key: "1f3c5a77"}
-	f.Add(good.line(labelBackup))
+	f.Add(good.encode(labelBackup))
 	f.Add([]byte("domicile backup 1 {}\nrest"))
 	f.Add([]byte("domicile backup 18446744073709551616 {}\n"))
 	f.Add([]byte("domicile backup 1\n"))
@@ -252,18 +252,18 @@ func FuzzReadLabel(f *testing.F) {
 		if !bytes.HasPrefix(raw, line) || len(raw)-r.Len() != len(line) {
 			t.Error("read something else than the first line")
 		}
-		again, _, err := readLabel(bytes.NewReader(found.line(labelBackup)), labelBackup)
-		if err != nil || again != found {
-			t.Errorf("%+v became %+v, %v", found, again, err)
+		decoded, _, err := readLabel(bytes.NewReader(found.encode(labelBackup)), labelBackup)
+		if err != nil || decoded != found {
+			t.Errorf("%+v became %+v, %v", found, decoded, err)
 		}
 	})
 }
 
 // The copy of a deleted organization is sealed like a backup, and names its ledger and the keys of its secrets.
-func TestBackup_ofOneOrganization(t *testing.T) {
-	old, s := seal.GenerateKeyring(), backupView(t, ourID, 3).Fork()
+func TestBackup_supportsSingleOrganization(t *testing.T) {
+	old, s := seal.GenerateKeyring(), newBackupView(t, testIdentity, 3).Fork()
 	const id = "org-00001"
-	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().In(ourID.Region, ourID.Cluster, id), seal.NewSecret(marker))
+	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().SealContext(testIdentity.Region, testIdentity.Cluster, id), seal.NewSecret(marker))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -271,7 +271,7 @@ func TestBackup_ofOneOrganization(t *testing.T) {
 	s.SetFounded(s.At())
 	view, ring := s.Publish(), old.Rotate()
 	o, _ := view.Organization(id)
-	file := backupOf(t, view.Extract(o), ring)
+	file := mustWriteBackup(t, view.Extract(o), ring)
 	if keys, err := BackupKeys(bytes.NewReader(file)); err != nil || !slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
 		t.Errorf("keys %q, %v", keys, err)
 	}

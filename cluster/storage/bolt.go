@@ -17,8 +17,8 @@ const (
 	boltFile    = "raft.db"
 	compactFile = "raft.db.compact" // what an interrupted compaction leaves
 
-	// boltMap is reserved address space, not memory: while raft.db is smaller, growing it never waits for readers.
-	boltMap = 1 << 30
+	// boltMmapSize is reserved address space, not memory: while raft.db is smaller, growing it never waits for readers.
+	boltMmapSize = 1 << 30
 
 	// compactBatch is how many bytes one transaction of a compaction moves.
 	compactBatch = 16 << 20
@@ -31,17 +31,17 @@ func boltOptions(lockTimeout time.Duration) *bbolt.Options {
 		Timeout:         lockTimeout,
 		NoFreelistSync:  true,
 		FreelistType:    bbolt.FreelistMapType,
-		InitialMmapSize: boltMap,
+		InitialMmapSize: boltMmapSize,
 	}
 }
 
 // openBolt opens raft.db, rewritten first if it is mostly free pages.
-func openBolt(set Settings, dir string, logger *slog.Logger) (*raftboltdb.BoltStore, error) {
+func openBolt(settings Settings, dir string, logger *slog.Logger) (*raftboltdb.BoltStore, error) {
 	path := filepath.Join(dir, boltFile)
 	if err := os.Remove(filepath.Join(dir, compactFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		logger.Warn("cannot remove what an interrupted compaction left", "error", err)
 	}
-	store, err := openBoltFile(path, set.lockTimeout)
+	store, err := openBoltFile(path, settings.lockTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -51,27 +51,27 @@ func openBolt(set Settings, dir string, logger *slog.Logger) (*raftboltdb.BoltSt
 	}
 	free := int64(store.Stats().FreeAlloc)
 	used := file.Size() - free
-	if free <= set.compactFree || free <= set.compactRatio*used {
+	if free <= settings.compactFree || free <= settings.compactRatio*used {
 		return store, nil
 	}
 	if err := store.Close(); err != nil {
 		return nil, err
 	}
-	began := time.Now()
-	if err := compact(dir, set.lockTimeout); err != nil {
+	start := time.Now()
+	if err := compact(dir, settings.lockTimeout); err != nil {
 		// The old file is whole. A node that starts with a large log is better than one that does not.
 		logger.Warn("cannot compact the log", "error", err, "file_bytes", file.Size(), "free_bytes", free)
 		_ = os.Remove(filepath.Join(dir, compactFile))
 	} else {
-		logger.Info("compacted the log", "file_bytes", file.Size(), "free_bytes", free, "took", time.Since(began))
+		logger.Info("compacted the log", "file_bytes", file.Size(), "free_bytes", free, "took", time.Since(start))
 	}
-	return openBoltFile(path, set.lockTimeout)
+	return openBoltFile(path, settings.lockTimeout)
 }
 
 func openBoltFile(path string, lockTimeout time.Duration) (*raftboltdb.BoltStore, error) {
 	store, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: boltOptions(lockTimeout)})
 	if errors.Is(err, bolterrors.ErrTimeout) {
-		return nil, inUse(path, lockTimeout)
+		return nil, newInUseError(path, lockTimeout)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)

@@ -19,12 +19,12 @@ func boltSize(t *testing.T, dir string) int64 {
 	return info.Size()
 }
 
-// emptyLog leaves a raft.db of some megabytes with entries 990..1000 and a vote in it.
-func emptyLog(t *testing.T, bench *workbench) {
+// createMostlyEmptyLog leaves a raft.db of some megabytes with entries 990..1000 and a vote in it.
+func createMostlyEmptyLog(t *testing.T, bench *fixture) {
 	t.Helper()
 	s := bench.open(t)
 	for first := uint64(1); first <= 1000; first += 100 {
-		logs := logEntries(first, first+99, 1)
+		logs := newLogEntries(first, first+99, 1)
 		for _, log := range logs {
 			log.Data = append(log.Data, make([]byte, 24<<10)...)
 		}
@@ -40,11 +40,11 @@ func emptyLog(t *testing.T, bench *workbench) {
 	closeStorage(t, s)
 }
 
-func TestCompactionAtStart(t *testing.T) {
-	bench := newWorkbench(t)
-	emptyLog(t, bench)
+func TestOpen_compactsMostlyEmptyLog(t *testing.T) {
+	bench := newFixture(t)
+	createMostlyEmptyLog(t, bench)
 	before := boltSize(t, bench.dir)
-	bench.set.compactFree, bench.set.compactRatio = 1<<20, 1
+	bench.settings.compactFree, bench.settings.compactRatio = 1<<20, 1
 	leftover := filepath.Join(bench.dir, compactFile)
 	if err := os.WriteFile(leftover, []byte("interrupted"), 0o600); err != nil {
 		t.Fatal(err)
@@ -65,7 +65,7 @@ func TestCompactionAtStart(t *testing.T) {
 	if vote, err := s.Stable.Get([]byte("LastVoteCand")); string(vote) != "eu-2" || err != nil {
 		t.Errorf("vote %q, %v", vote, err)
 	}
-	storeEntries(t, s.Logs, logEntries(1001, 1010, 1))
+	storeEntries(t, s.Logs, newLogEntries(1001, 1010, 1))
 	closeStorage(t, s)
 	s = bench.open(t)
 	defer closeStorage(t, s)
@@ -77,17 +77,17 @@ func TestCompactionAtStart(t *testing.T) {
 	}
 }
 
-func TestCompactionThresholds(t *testing.T) {
+func TestOpen_skipsCompactionBelowThresholds(t *testing.T) {
 	tests := map[string]struct{ free, ratio int64 }{
 		"too few free bytes":  {1 << 30, 0},
 		"too many used bytes": {0, 1 << 30},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			bench := newWorkbench(t)
-			emptyLog(t, bench)
+			bench := newFixture(t)
+			createMostlyEmptyLog(t, bench)
 			before := boltSize(t, bench.dir)
-			bench.set.compactFree, bench.set.compactRatio = test.free, test.ratio
+			bench.settings.compactFree, bench.settings.compactRatio = test.free, test.ratio
 			closeStorage(t, bench.open(t))
 			if after := boltSize(t, bench.dir); after != before {
 				t.Errorf("%d bytes became %d", before, after)
@@ -97,15 +97,15 @@ func TestCompactionThresholds(t *testing.T) {
 }
 
 // A compaction that fails leaves the log as it was, and the node starts.
-func TestCompactionFails(t *testing.T) {
-	bench := newWorkbench(t)
-	emptyLog(t, bench)
-	bench.set.compactFree, bench.set.compactRatio = 1<<20, 1
-	inTheWay := filepath.Join(bench.dir, compactFile)
-	if err := os.MkdirAll(inTheWay, 0o700); err != nil {
+func TestOpen_succeedsIfCompactionFails(t *testing.T) {
+	bench := newFixture(t)
+	createMostlyEmptyLog(t, bench)
+	bench.settings.compactFree, bench.settings.compactRatio = 1<<20, 1
+	obstacle := filepath.Join(bench.dir, compactFile)
+	if err := os.MkdirAll(obstacle, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(inTheWay, "file"), nil, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(obstacle, "file"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	s := bench.open(t)
@@ -118,11 +118,11 @@ func TestCompactionFails(t *testing.T) {
 	}
 }
 
-func TestDamagedBoltFile(t *testing.T) {
-	bench := newWorkbench(t)
+func TestOpen_rejectsDamagedLogFile(t *testing.T) {
+	bench := newFixture(t)
 	if err := os.WriteFile(filepath.Join(bench.dir, boltFile), []byte(strings.Repeat("not a log ", 5000)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	_, err := bench.tryOpen()
-	wantErrorSaying(t, err, "open storage", boltFile)
+	assertErrorContains(t, err, "open storage", boltFile)
 }

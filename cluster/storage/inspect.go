@@ -22,7 +22,7 @@ func Inspect(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	path := filepath.Join(dir, nodeFile)
 	raw, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return refuseNameless(dir)
+		return checkNewDirectory(dir)
 	}
 	if err != nil {
 		return fmt.Errorf("read node file: %w", err)

@@ -14,7 +14,7 @@ import (
 const (
 	labelFormat  = 1
 	maxLabelSize = 1 << 10
-	maxAlso      = 64 // ids of keys that fit into a label
+	maxLabelKeys = 64 // ids of keys that fit into a label
 )
 
 // Kinds of labelled files.
@@ -41,8 +41,8 @@ type label struct {
 	Also    string `json:"also,omitempty"` // ids of other keys that secrets in it need
 }
 
-// line returns the label as a file's first line.
-func (l label) line(kind string) []byte {
+// encode returns the label as a file's first line.
+func (l label) encode(kind string) []byte {
 	raw, err := json.Marshal(l)
 	if err != nil {
 		panic(err) // strings and numbers always marshal
@@ -52,7 +52,7 @@ func (l label) line(kind string) []byte {
 
 // check refuses a file of another place.
 func (l label) check(id seal.Identity) error {
-	if id.SamePlace(seal.Identity{Region: l.Region, Cluster: l.Cluster}) {
+	if id.SameCluster(seal.Identity{Region: l.Region, Cluster: l.Cluster}) {
 		return nil
 	}
 	return fmt.Errorf("%w: region %q cluster %s, while this node is of region %q cluster %s", errForeignFile,

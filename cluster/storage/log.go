@@ -44,7 +44,7 @@ func (s *sealedLog) StoreLog(log *raft.Log) error { return s.StoreLogs([]*raft.L
 
 // StoreLogs implements raft.LogStore. It leaves the given entries as they are.
 func (s *sealedLog) StoreLogs(logs []*raft.Log) error {
-	began := time.Now()
+	start := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	size := s.seal(logs)
@@ -58,7 +58,7 @@ func (s *sealedLog) StoreLogs(logs []*raft.Log) error {
 	}
 	s.tally.add(size)
 	s.metrics.appendBytes.Add(float64(size))
-	s.metrics.appendSeconds.Observe(time.Since(began).Seconds())
+	s.metrics.appendSeconds.Observe(time.Since(start).Seconds())
 	return nil
 }
 

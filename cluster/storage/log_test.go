@@ -13,8 +13,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// sealedOver returns the sealed log alone, without cache and watchdog, over a real raft.db.
-func sealedOver(t testing.TB, bolt raft.LogStore, ring *seal.Keyring, id seal.Identity) *sealedLog {
+// newTestSealedLog returns the sealed log alone, without cache and watchdog, over a real raft.db.
+func newTestSealedLog(t testing.TB, bolt raft.LogStore, ring *seal.Keyring, id seal.Identity) *sealedLog {
 	t.Helper()
 	return newSealedLog(bolt, ring, id, new(logTally), newMetrics())
 }
@@ -29,9 +29,9 @@ func openTestBolt(t testing.TB) *raftboltdb.BoltStore {
 	return bolt
 }
 
-func TestSealedLogRoundTrip(t *testing.T) {
+func TestSealedLog_roundTrip(t *testing.T) {
 	bolt := openTestBolt(t)
-	sealed := sealedOver(t, bolt, seal.GenerateKeyring(), ourID)
+	sealed := newTestSealedLog(t, bolt, seal.GenerateKeyring(), testIdentity)
 	tests := []raft.Log{
 		{Index: 1, Term: 1, Type: raft.LogNoop},
 		{Index: 2, Term: 1, Data: []byte("x")},
@@ -70,7 +70,7 @@ func TestSealedLogRoundTrip(t *testing.T) {
 	}
 }
 
-func TestSealedLogRefusesAlteredEntries(t *testing.T) {
+func TestSealedLog_rejectsAlteredEntries(t *testing.T) {
 	tests := map[string]func(logs map[uint64]*raft.Log) *raft.Log{
 		"data":               func(m map[uint64]*raft.Log) *raft.Log { m[2].Data[len(m[2].Data)-1] ^= 1; return m[2] },
 		"data cut":           func(m map[uint64]*raft.Log) *raft.Log { m[2].Data = m[2].Data[:20]; return m[2] },
@@ -91,8 +91,8 @@ func TestSealedLogRefusesAlteredEntries(t *testing.T) {
 	for name, alter := range tests {
 		t.Run(name, func(t *testing.T) {
 			bolt := openTestBolt(t)
-			sealed := sealedOver(t, bolt, seal.GenerateKeyring(), ourID)
-			logs := logEntries(1, 3, 1)
+			sealed := newTestSealedLog(t, bolt, seal.GenerateKeyring(), testIdentity)
+			logs := newLogEntries(1, 3, 1)
 			logs[2].Extensions = []byte("extensions")
 			storeEntries(t, sealed, logs)
 			raw := map[uint64]*raft.Log{}
@@ -108,48 +108,48 @@ func TestSealedLogRefusesAlteredEntries(t *testing.T) {
 			if !errors.Is(err, seal.ErrNotAuthentic) {
 				t.Fatalf("answered %v", err)
 			}
-			wantErrorSaying(t, err, fmt.Sprintf("log entry %d cannot be opened", altered.Index))
+			assertErrorContains(t, err, fmt.Sprintf("log entry %d cannot be opened", altered.Index))
 		})
 	}
 }
 
 // A whole record under another's key passes as that other one unless the index inside is compared.
-func TestSealedLogRefusesMovedRecords(t *testing.T) {
-	moved := movedRecords{logEntries(1, 1, 1)[0]}
-	sealed := sealedOver(t, &moved, seal.GenerateKeyring(), ourID)
+func TestSealedLog_rejectsMovedRecords(t *testing.T) {
+	moved := singleRecordStore{newLogEntries(1, 1, 1)[0]}
+	sealed := newTestSealedLog(t, &moved, seal.GenerateKeyring(), testIdentity)
 	if err := sealed.GetLog(7, new(raft.Log)); !errors.Is(err, seal.ErrNotAuthentic) {
 		t.Errorf("answered %v", err)
 	}
 }
 
-// movedRecords answers every index with the same record, as an altered file would.
-type movedRecords struct{ record *raft.Log }
+// singleRecordStore answers every index with the same record, as an altered file would.
+type singleRecordStore struct{ record *raft.Log }
 
-func (m *movedRecords) FirstIndex() (uint64, error)          { return 1, nil }
-func (m *movedRecords) LastIndex() (uint64, error)           { return 9, nil }
-func (m *movedRecords) GetLog(_ uint64, log *raft.Log) error { *log = *m.record; return nil }
-func (m *movedRecords) StoreLog(log *raft.Log) error         { m.record = log; return nil }
-func (m *movedRecords) StoreLogs(logs []*raft.Log) error     { m.record = logs[0]; return nil }
-func (m *movedRecords) DeleteRange(uint64, uint64) error     { return nil }
+func (m *singleRecordStore) FirstIndex() (uint64, error)          { return 1, nil }
+func (m *singleRecordStore) LastIndex() (uint64, error)           { return 9, nil }
+func (m *singleRecordStore) GetLog(_ uint64, log *raft.Log) error { *log = *m.record; return nil }
+func (m *singleRecordStore) StoreLog(log *raft.Log) error         { m.record = log; return nil }
+func (m *singleRecordStore) StoreLogs(logs []*raft.Log) error     { m.record = logs[0]; return nil }
+func (m *singleRecordStore) DeleteRange(uint64, uint64) error     { return nil }
 
-func TestSealedLogOfAnotherPlace(t *testing.T) {
+func TestSealedLog_isBoundToRegionClusterAndKey(t *testing.T) {
 	ring := seal.GenerateKeyring()
 	bolt := openTestBolt(t)
-	storeEntries(t, sealedOver(t, bolt, ring, ourID), logEntries(1, 1, 1))
+	storeEntries(t, newTestSealedLog(t, bolt, ring, testIdentity), newLogEntries(1, 1, 1))
 	tests := map[string]struct {
 		ring *seal.Keyring
 		id   seal.Identity
 		want error
 	}{
-		"another node of the same place": {ring, seal.Identity{Region: ourID.Region, Cluster: ourID.Cluster, Node: "eu-2"}, nil},
-		"another region":                 {ring, seal.Identity{Region: "us", Cluster: ourID.Cluster}, seal.ErrNotAuthentic},
+		"another node of the same place": {ring, seal.Identity{Region: testIdentity.Region, Cluster: testIdentity.Cluster, Node: "eu-2"}, nil},
+		"another region":                 {ring, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, seal.ErrNotAuthentic},
 		"another cluster":                {ring, seal.Identity{Region: "eu", Cluster: "another"}, seal.ErrNotAuthentic},
-		"another key ring":               {seal.GenerateKeyring(), ourID, seal.ErrUnknownKey},
+		"another key ring":               {seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			var got raft.Log
-			err := sealedOver(t, bolt, test.ring, test.id).GetLog(1, &got)
+			err := newTestSealedLog(t, bolt, test.ring, test.id).GetLog(1, &got)
 			if !errors.Is(err, test.want) {
 				t.Errorf("answered %v, want %v", err, test.want)
 			}
@@ -160,17 +160,17 @@ func TestSealedLogOfAnotherPlace(t *testing.T) {
 	}
 }
 
-func TestSealedLogKeyRotation(t *testing.T) {
-	bench := newWorkbench(t)
+func TestSealedLog_usesNewKeyAfterRotation(t *testing.T) {
+	bench := newFixture(t)
 	s := bench.open(t)
-	storeEntries(t, s.Logs, logEntries(1, 3, 1))
+	storeEntries(t, s.Logs, newLogEntries(1, 3, 1))
 	takeSnapshot(t, s.Snapshots, 2, 1, []byte("old"))
 	closeStorage(t, s)
 
 	oldRing := bench.ring
 	bench.ring = oldRing.Rotate()
 	s = bench.open(t)
-	storeEntries(t, s.Logs, logEntries(4, 6, 1))
+	storeEntries(t, s.Logs, newLogEntries(4, 6, 1))
 	for index, ring := range map[uint64]*seal.Keyring{1: oldRing, 3: oldRing, 4: bench.ring, 6: bench.ring} {
 		var log, raw raft.Log
 		if err := s.Logs.GetLog(index, &log); err != nil {
@@ -193,10 +193,10 @@ func TestSealedLogKeyRotation(t *testing.T) {
 	}
 }
 
-func TestStorageFailsLoudlyOnADamagedEntry(t *testing.T) {
-	bench := newWorkbench(t)
+func TestStorage_reportsDamagedEntry(t *testing.T) {
+	bench := newFixture(t)
 	s := bench.open(t)
-	storeEntries(t, s.Logs, logEntries(1, 3, 1))
+	storeEntries(t, s.Logs, newLogEntries(1, 3, 1))
 	var raw raft.Log
 	if err := s.bolt.GetLog(2, &raw); err != nil {
 		t.Fatal(err)
@@ -207,7 +207,7 @@ func TestStorageFailsLoudlyOnADamagedEntry(t *testing.T) {
 	s = bench.open(t)
 	defer closeStorage(t, s)
 	err := s.Logs.GetLog(2, new(raft.Log))
-	wantErrorSaying(t, err, "log entry 2 cannot be opened", seal.ErrNotAuthentic.Error())
+	assertErrorContains(t, err, "log entry 2 cannot be opened", seal.ErrNotAuthentic.Error())
 }
 
 func BenchmarkStoreLogs(b *testing.B) {
@@ -217,14 +217,14 @@ func BenchmarkStoreLogs(b *testing.B) {
 				bolt := openTestBolt(b)
 				var logs raft.LogStore = bolt
 				if kind == "sealed" {
-					logs = sealedOver(b, bolt, seal.GenerateKeyring(), ourID)
+					logs = newTestSealedLog(b, bolt, seal.GenerateKeyring(), testIdentity)
 				}
 				data := make([]byte, shape.size)
 				batch := make([]*raft.Log, shape.batch)
 				for i := range batch {
 					batch[i] = &raft.Log{Term: 1, Data: data}
 				}
-				index, kept := uint64(0), uint64(0)
+				index, oldest := uint64(0), uint64(0)
 				b.SetBytes(int64(shape.size * shape.batch))
 				b.ReportAllocs()
 				for b.Loop() {
@@ -235,12 +235,12 @@ func BenchmarkStoreLogs(b *testing.B) {
 					if err := logs.StoreLogs(batch); err != nil {
 						b.Fatal(err)
 					}
-					if (index-kept)*uint64(shape.size) > 64<<20 { // as compaction does
+					if (index-oldest)*uint64(shape.size) > 64<<20 { // as compaction does
 						b.StopTimer()
-						if err := logs.DeleteRange(kept, index); err != nil {
+						if err := logs.DeleteRange(oldest, index); err != nil {
 							b.Fatal(err)
 						}
-						kept = index + 1
+						oldest = index + 1
 						b.StartTimer()
 					}
 				}
@@ -253,7 +253,7 @@ func BenchmarkStoreLogs(b *testing.B) {
 func BenchmarkSealEntry(b *testing.B) {
 	for _, size := range []int{1 << 10, 128 << 10} {
 		b.Run(fmt.Sprintf("%dKiB", size>>10), func(b *testing.B) {
-			sealed := sealedOver(b, &movedRecords{}, seal.GenerateKeyring(), ourID)
+			sealed := newTestSealedLog(b, &singleRecordStore{}, seal.GenerateKeyring(), testIdentity)
 			log := []*raft.Log{{Index: 1, Term: 1, Data: make([]byte, size)}}
 			b.SetBytes(int64(size))
 			b.ReportAllocs()

@@ -61,7 +61,7 @@ func (j *journal) end() {
 	j.pending = nil
 }
 
-func (j *journal) stored(logs []*raft.Log, err error) {
+func (j *journal) recordStore(logs []*raft.Log, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if c := j.pending; c != nil {
@@ -72,7 +72,7 @@ func (j *journal) stored(logs []*raft.Log, err error) {
 	}
 }
 
-func (j *journal) deleted(first, last uint64, err error) {
+func (j *journal) recordDelete(first, last uint64, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if c := j.pending; c != nil {
@@ -80,7 +80,7 @@ func (j *journal) deleted(first, last uint64, err error) {
 	}
 }
 
-func (j *journal) set(key []byte, err error) {
+func (j *journal) recordSet(key []byte, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.keys[string(key)] = true
@@ -106,15 +106,15 @@ func rewriteLog(ctx context.Context, file *logFile, config Config) error {
 	if err != nil {
 		return err
 	}
-	logged := time.Now()
+	lastLogged := time.Now()
 	for done := false; !done && err == nil; {
 		if done, err = c.step(); err == nil {
 			err = ctx.Err()
 		}
-		if time.Since(logged) > progressInterval {
+		if time.Since(lastLogged) > progressInterval {
 			last, _ := c.from.LastIndex()
 			config.Logger.Info("still sealing the log with the active key", "entry", c.next, "last", last)
-			logged = time.Now()
+			lastLogged = time.Now()
 		}
 	}
 	if err == nil {
@@ -143,7 +143,7 @@ func beginLogCopy(file *logFile, config Config) (*logCopy, error) {
 // step repeats the recorded changes, copies some entries, and reports whether it reached the end of the log. A write that
 // races with it is in the journal for the next step.
 func (c *logCopy) step() (done bool, err error) {
-	if err := c.repeat(c.file.journal.take()); err != nil {
+	if err := c.replay(c.file.journal.take()); err != nil {
 		return false, err
 	}
 	first, err := c.from.FirstIndex()
@@ -173,7 +173,7 @@ func (c *logCopy) step() (done bool, err error) {
 	return c.next > last, err
 }
 
-func (c *logCopy) repeat(changed *changes) error {
+func (c *logCopy) replay(changed *changes) error {
 	if changed.err != nil {
 		return fmt.Errorf("a write to the log failed during the copy: %w", changed.err)
 	}

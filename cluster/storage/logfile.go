@@ -47,7 +47,7 @@ func stableKeys(path string, lockTimeout time.Duration) (map[string]bool, error)
 	}
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})
 	if errors.Is(err, bolterrors.ErrTimeout) {
-		return nil, inUse(path, lockTimeout)
+		return nil, newInUseError(path, lockTimeout)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
@@ -94,7 +94,7 @@ func (f *logFile) StoreLogs(logs []*raft.Log) error {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	err := f.store.StoreLogs(logs)
-	f.journal.stored(logs, err)
+	f.journal.recordStore(logs, err)
 	return err
 }
 
@@ -103,7 +103,7 @@ func (f *logFile) DeleteRange(first, last uint64) error {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	err := f.store.DeleteRange(first, last)
-	f.journal.deleted(first, last, err)
+	f.journal.recordDelete(first, last, err)
 	return err
 }
 
@@ -126,7 +126,7 @@ func (f *logFile) Set(key, value []byte) error {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	err := f.store.Set(key, value)
-	f.journal.set(key, err)
+	f.journal.recordSet(key, err)
 	return err
 }
 
@@ -135,7 +135,7 @@ func (f *logFile) SetUint64(key []byte, value uint64) error {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	err := f.store.SetUint64(key, value)
-	f.journal.set(key, err)
+	f.journal.recordSet(key, err)
 	return err
 }
 

@@ -53,7 +53,7 @@ func newMetrics() *metrics {
 	return m
 }
 
-func (m *metrics) all() []prometheus.Collector {
+func (m *metrics) collectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		m.appendSeconds, m.appendBytes, m.fileBytes, m.freePageBytes, m.diskFreeBytes, m.diskLimit,
 		m.snapshotBytes, m.snapshotSeconds, m.slowCalls, m.stalls,
@@ -68,9 +68,9 @@ func (t *logTally) add(n int64) { t.appended.Add(n) }
 // mark returns the present count, for cover to be called with once a snapshot that began now is complete.
 func (t *logTally) mark() int64 { return t.appended.Load() }
 
-func (t *logTally) cover(mark int64) { t.covered.Store(mark) }
+func (t *logTally) markCovered(mark int64) { t.covered.Store(mark) }
 
-func (t *logTally) since() int64 {
+func (t *logTally) sinceSnapshot() int64 {
 	covered := t.covered.Load() // first: appended only grows
 	return t.appended.Load() - covered
 }

@@ -119,7 +119,7 @@ func SuspendNodeFile(dir string) error {
 
 func createNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 	record := NewNodeFile(id)
-	if err := refuseNameless(dir); err != nil {
+	if err := checkNewDirectory(dir); err != nil {
 		return record, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -128,8 +128,8 @@ func createNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 	return record, record.Write(dir)
 }
 
-// refuseNameless refuses a directory without node.json that is not new.
-func refuseNameless(dir string) error {
+// checkNewDirectory refuses a directory without node.json that is not new.
+func checkNewDirectory(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, restoringFile)); err == nil {
 		return errors.New("a restore of this directory was interrupted, and it may be the only copy of the region's data: " +
 			"repeat the restore (domicile restore --from-data)")

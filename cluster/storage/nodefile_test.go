@@ -8,17 +8,17 @@ import (
 	"domicile/internal/seal"
 )
 
-func TestNodeFile(t *testing.T) {
+func TestLoadNodeFile_keepsIncarnationAcrossStarts(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
-	first, created, err := LoadNodeFile(dir, ourID)
+	first, created, err := LoadNodeFile(dir, testIdentity)
 	if err != nil || !created || first == "" {
 		t.Fatalf("first start: %q %v %v", first, created, err)
 	}
-	again, created, err := LoadNodeFile(dir, ourID)
-	if err != nil || created || again != first {
-		t.Fatalf("second start: %q %v %v, want %q", again, created, err, first)
+	second, created, err := LoadNodeFile(dir, testIdentity)
+	if err != nil || created || second != first {
+		t.Fatalf("second start: %q %v %v, want %q", second, created, err, first)
 	}
-	other, _, err := LoadNodeFile(t.TempDir(), ourID)
+	other, _, err := LoadNodeFile(t.TempDir(), testIdentity)
 	if err != nil || other == first {
 		t.Errorf("another directory has incarnation %q, %v", other, err)
 	}
@@ -27,34 +27,34 @@ func TestNodeFile(t *testing.T) {
 	}
 }
 
-func TestNodeFileRefusals(t *testing.T) {
-	mine := t.TempDir()
-	if _, _, err := LoadNodeFile(mine, ourID); err != nil {
+func TestLoadNodeFile_rejectsInvalidDirectories(t *testing.T) {
+	ownDir := t.TempDir()
+	if _, _, err := LoadNodeFile(ownDir, testIdentity); err != nil {
 		t.Fatal(err)
 	}
-	with := func(name, content string) string {
+	dirWithFile := func(name, content string) string {
 		dir := t.TempDir()
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		return dir
 	}
-	region, cluster, node := ourID, ourID, ourID
+	region, cluster, node := testIdentity, testIdentity, testIdentity
 	region.Region, cluster.Cluster, node.Node = "us", "another", "eu-2"
 	tests := map[string]struct {
-		dir string
-		id  seal.Identity
-		say []string
+		dir      string
+		id       seal.Identity
+		wantText []string
 	}{
-		"another region":  {mine, region, []string{`belongs to region "eu"`, `certificate is for region "us"`, "its own data directory"}},
-		"another cluster": {mine, cluster, []string{"belongs to cluster " + ourID.Cluster, "cluster another", "its own data directory"}},
-		"another node":    {mine, node, []string{`belongs to node "eu-1"`, `node "eu-2"`, "its own data directory"}},
-		"newer format":    {with(nodeFile, `{"format":2,"region":"eu"}`), ourID, []string{"format 2", "a newer one"}},
-		"damaged":         {with(nodeFile, `{"format":1,`), ourID, []string{"damaged", "join again"}},
-		"empty":           {with(nodeFile, ``), ourID, []string{"damaged"}},
-		"no incarnation":  {with(nodeFile, `{"format":1,"region":"eu"}`), ourID, []string{"no incarnation"}},
-		"nobody's log":    {with(boltFile, "log"), ourID, []string{"does not say whose", "join again"}},
-		"not a directory": {filepath.Join(with("file", ""), "file"), ourID, []string{"not a directory"}},
+		"another region":  {ownDir, region, []string{`belongs to region "eu"`, `certificate is for region "us"`, "its own data directory"}},
+		"another cluster": {ownDir, cluster, []string{"belongs to cluster " + testIdentity.Cluster, "cluster another", "its own data directory"}},
+		"another node":    {ownDir, node, []string{`belongs to node "eu-1"`, `node "eu-2"`, "its own data directory"}},
+		"newer format":    {dirWithFile(nodeFile, `{"format":2,"region":"eu"}`), testIdentity, []string{"format 2", "a newer one"}},
+		"damaged":         {dirWithFile(nodeFile, `{"format":1,`), testIdentity, []string{"damaged", "join again"}},
+		"empty":           {dirWithFile(nodeFile, ``), testIdentity, []string{"damaged"}},
+		"no incarnation":  {dirWithFile(nodeFile, `{"format":1,"region":"eu"}`), testIdentity, []string{"no incarnation"}},
+		"nobody's log":    {dirWithFile(boltFile, "log"), testIdentity, []string{"does not say whose", "join again"}},
+		"not a directory": {filepath.Join(dirWithFile("file", ""), "file"), testIdentity, []string{"not a directory"}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -62,18 +62,18 @@ func TestNodeFileRefusals(t *testing.T) {
 			if created {
 				t.Error("created")
 			}
-			wantErrorSaying(t, err, test.say...)
+			assertErrorContains(t, err, test.wantText...)
 		})
 	}
 }
 
 // A crash while node.json is written leaves only the temporary file: the next start begins anew.
-func TestNodeFileAfterCrash(t *testing.T) {
+func TestLoadNodeFile_recoversFromInterruptedWrite(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, nodeFile+".tmp"), []byte(`{"for`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, created, err := LoadNodeFile(dir, ourID); err != nil || !created {
+	if _, created, err := LoadNodeFile(dir, testIdentity); err != nil || !created {
 		t.Errorf("created %v, %v", created, err)
 	}
 }

@@ -31,7 +31,7 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 			"Put the missing snapshot back, or empty the data directory and let this node join again", first, covered)
 	}
 	if newest == nil {
-		return cutTail(logs, 0, 0, last, logger)
+		return truncateStaleTail(logs, 0, 0, last, logger)
 	}
 	var entry raft.Log
 	err = logs.GetLog(newest.Index, &entry)
@@ -39,7 +39,7 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 		return fmt.Errorf("read log entry %d: %w", newest.Index, err)
 	}
 	if err != nil || entry.Term == newest.Term {
-		return cutTail(logs, newest.Index, newest.Term, last, logger)
+		return truncateStaleTail(logs, newest.Index, newest.Term, last, logger)
 	}
 	if err := logs.DeleteRange(first, last); err != nil {
 		return fmt.Errorf("delete the log that contradicts snapshot %s: %w", newest.ID, err)
@@ -49,17 +49,17 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 	return nil
 }
 
-// staleTail is how many entries one write of raft's may leave behind: it stores at most this many together.
-var staleTail = uint64(raft.DefaultConfig().MaxAppendEntries) //nolint:gosec // a small number
+// maxStaleTail is how many entries one write of raft's may leave behind: it stores at most this many together.
+var maxStaleTail = uint64(raft.DefaultConfig().MaxAppendEntries) //nolint:gosec // a small number
 
-// cutTail deletes the end of a log that is of an older term than what is before it; covered is the last entry of the newest
+// truncateStaleTail deletes the end of a log that is of an older term than what is before it; covered is the last entry of the newest
 // snapshot, and coveredTerm its term. Terms never fall in a log: such entries are what a write left that had failed as far as
 // raft knew, and over whose beginning others were stored. None of them was committed. Left alone, the last of them would
 // speak for this log at the next election, and a leader could be elected who lacks what was acknowledged.
-func cutTail(logs raft.LogStore, covered, coveredTerm, last uint64, logger *slog.Logger) error {
+func truncateStaleTail(logs raft.LogStore, covered, coveredTerm, last uint64, logger *slog.Logger) error {
 	from := covered + 1
-	if last > covered+staleTail {
-		from, coveredTerm = last-staleTail, 0
+	if last > covered+maxStaleTail {
+		from, coveredTerm = last-maxStaleTail, 0
 	}
 	keep, term := from-1, coveredTerm
 	for index := from; index <= last; index++ {

@@ -7,30 +7,30 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-func TestRepairAtStart(t *testing.T) {
+func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
 	tests := map[string]struct {
 		entries  []*raft.Log
 		index    uint64 // of the snapshot, 0: none
 		term     uint64
 		wantLast uint64 // of the log after the repair; 0: empty
-		refused  string
+		wantErr  string
 	}{
 		"new":                            {nil, 0, 0, 0, ""},
-		"no snapshot yet":                {logEntries(1, 20, 1), 0, 0, 20, ""},
-		"agrees":                         {logEntries(1, 20, 1), 10, 1, 20, ""},
-		"agrees, compacted":              {logEntries(11, 20, 1), 10, 1, 20, ""},
+		"no snapshot yet":                {newLogEntries(1, 20, 1), 0, 0, 20, ""},
+		"agrees":                         {newLogEntries(1, 20, 1), 10, 1, 20, ""},
+		"agrees, compacted":              {newLogEntries(11, 20, 1), 10, 1, 20, ""},
 		"only a snapshot":                {nil, 10, 1, 0, ""},
-		"shorter than the snapshot":      {logEntries(1, 5, 1), 10, 2, 5, ""},
-		"contradicts the snapshot":       {logEntries(1, 20, 1), 10, 2, 0, ""},
-		"contradicts at its last entry":  {logEntries(1, 10, 1), 10, 2, 0, ""},
-		"contradicts at its first entry": {logEntries(10, 20, 3), 10, 4, 0, ""},
-		"hole after a restored backup":   {append(logEntries(1, 9, 1), logEntries(11, 20, 1)...), 10, 1, 20, ""},
-		"does not reach the snapshot":    {logEntries(12, 20, 1), 10, 1, 0, "begins at entry 12"},
-		"compacted without any snapshot": {logEntries(12, 20, 1), 0, 0, 0, "ends at entry 0"},
+		"shorter than the snapshot":      {newLogEntries(1, 5, 1), 10, 2, 5, ""},
+		"contradicts the snapshot":       {newLogEntries(1, 20, 1), 10, 2, 0, ""},
+		"contradicts at its last entry":  {newLogEntries(1, 10, 1), 10, 2, 0, ""},
+		"contradicts at its first entry": {newLogEntries(10, 20, 3), 10, 4, 0, ""},
+		"hole after a restored backup":   {append(newLogEntries(1, 9, 1), newLogEntries(11, 20, 1)...), 10, 1, 20, ""},
+		"does not reach the snapshot":    {newLogEntries(12, 20, 1), 10, 1, 0, "begins at entry 12"},
+		"compacted without any snapshot": {newLogEntries(12, 20, 1), 0, 0, 0, "ends at entry 0"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			bench := newWorkbench(t)
+			bench := newFixture(t)
 			s := bench.open(t)
 			if len(test.entries) > 0 {
 				storeEntries(t, s.Logs, test.entries)
@@ -41,8 +41,8 @@ func TestRepairAtStart(t *testing.T) {
 			closeStorage(t, s)
 
 			s, err := bench.tryOpen()
-			if test.refused != "" {
-				wantErrorSaying(t, err, test.refused, "join again")
+			if test.wantErr != "" {
+				assertErrorContains(t, err, test.wantErr, "join again")
 				return
 			}
 			if err != nil {
@@ -61,14 +61,14 @@ func TestRepairAtStart(t *testing.T) {
 }
 
 // What a failed write left behind newer entries would speak for this log at the next election.
-func TestRepairAtStart_cutsOffATailWhoseTermsFall(t *testing.T) {
+func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 	log := func(terms ...uint64) (entries []*raft.Log) {
 		for i, term := range terms {
-			entries = append(entries, logEntries(uint64(i)+1, uint64(i)+1, term)...)
+			entries = append(entries, newLogEntries(uint64(i)+1, uint64(i)+1, term)...)
 		}
 		return entries
 	}
-	long := append(logEntries(1, 200, 3), logEntries(201, 264, 2)...) // as much as one write leaves
+	long := append(newLogEntries(1, 200, 3), newLogEntries(201, 264, 2)...) // as much as one write leaves
 	tests := map[string]struct {
 		entries  []*raft.Log
 		index    uint64 // of the snapshot, 0: none
@@ -87,7 +87,7 @@ func TestRepairAtStart_cutsOffATailWhoseTermsFall(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			bench := newWorkbench(t)
+			bench := newFixture(t)
 			s := bench.open(t)
 			storeEntries(t, s.Logs, test.entries)
 			if test.index > 0 {

@@ -19,10 +19,10 @@ import (
 	"domicile/internal/seal"
 )
 
-// sealedWith is where the stable store names the key that all of the disk is sealed with, or has the value severalKeys.
+// sealedWithKey is where the stable store names the key that all of the disk is sealed with, or has the value severalKeys.
 const (
-	sealedWith  = "SealedWith"
-	severalKeys = "several"
+	sealedWithKey = "SealedWith"
+	severalKeys   = "several"
 )
 
 // maxResealDelay is the longest wait before a failed attempt is repeated.
@@ -30,7 +30,7 @@ const maxResealDelay = time.Minute
 
 // resealer keeps the log and the snapshots sealed with the active key of the node's key ring. Every step leaves a disk that opens.
 //
-// The disk has a ring of its own, which follows the node's only after sealedWith is reset. Otherwise a crash could leave
+// The disk has a ring of its own, which follows the node's only after sealedWithKey is reset. Otherwise a crash could leave
 // that mark on a disk that already needs a second key.
 type resealer struct {
 	config    Config        // its Keyring is the disk's
@@ -44,18 +44,18 @@ type resealer struct {
 	done    sync.WaitGroup
 }
 
-// resealed reports whether the disk needs no key but the node's active one.
-func (r *resealer) resealed() bool { return r.soleKey.Load() == r.nodeRing.ActiveID() }
+// isResealed reports whether the disk needs no key but the node's active one.
+func (r *resealer) isResealed() bool { return r.soleKey.Load() == r.nodeRing.ActiveID() }
 
 // start reseals the disk if the key has changed since the last run, and then follows the node's ring until Close. While raft
 // runs, the mark is written through stable, which ends the node if that fails.
 func (r *resealer) start(stable raft.StableStore) {
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop = stop
-	if err := r.atStart(ctx); err != nil {
+	if err := r.resealAtStartup(ctx); err != nil {
 		r.warn(err)
 	}
-	r.done.Go(func() { r.follow(ctx, stable) })
+	r.done.Go(func() { r.watchKeyring(ctx, stable) })
 }
 
 // Close cancels a running attempt, and waits for it.
@@ -66,10 +66,10 @@ func (r *resealer) Close() {
 	r.done.Wait()
 }
 
-func (r *resealer) atStart(ctx context.Context) error {
+func (r *resealer) resealAtStartup(ctx context.Context) error {
 	active := r.config.Keyring.ActiveID()
-	noted, _ := r.file.Get([]byte(sealedWith)) // or it was never noted
-	if string(noted) == active {
+	marker, _ := r.file.Get([]byte(sealedWithKey)) // or it was never noted
+	if string(marker) == active {
 		r.soleKey.Store(active)
 		return nil
 	}
@@ -77,25 +77,25 @@ func (r *resealer) atStart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if noted != nil || last != 0 {
+	if marker != nil || last != 0 {
 		return r.reseal(ctx, r.file)
 	}
 	// A new directory has no log to rewrite. It has a snapshot if it was restored.
 	if err := r.resealSnapshots(ctx); err != nil {
 		return err
 	}
-	return r.mark(r.file, active)
+	return r.recordSoleKey(r.file, active)
 }
 
-func (r *resealer) follow(ctx context.Context, stable raft.StableStore) {
+func (r *resealer) watchKeyring(ctx context.Context, stable raft.StableStore) {
 	tick, logged := r.config.Settings.tick, ""
 	for delay := tick; pause.For(ctx, delay) == nil; {
-		if r.resealed() {
+		if r.isResealed() {
 			delay, logged = tick, ""
 			continue
 		}
 		// A full disk must not end the node, as a failed write of the mark would.
-		err := r.config.Settings.checkRoom(r.config.Dir, 0)
+		err := r.config.Settings.checkFreeSpace(r.config.Dir, 0)
 		if err == nil {
 			err = r.reseal(ctx, stable)
 		}
@@ -117,13 +117,13 @@ func (r *resealer) warn(err error) {
 
 // reseal switches the disk to the node's active key, and rewrites what is sealed with other keys.
 func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
-	began := time.Now()
+	start := time.Now()
 	r.soleKey.Store("")
 	next := r.nodeRing.Clone()
 	if current := r.config.Keyring.ActiveID(); !slices.Contains(next.IDs(), current) {
 		return fmt.Errorf("the key ring lacks key %s, which the disk is sealed with", current)
 	}
-	if err := stable.Set([]byte(sealedWith), []byte(severalKeys)); err != nil {
+	if err := stable.Set([]byte(sealedWithKey), []byte(severalKeys)); err != nil {
 		return err
 	}
 	// Under this lock, no entry is on its way to the disk with the previous key.
@@ -138,16 +138,16 @@ func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 	if err := r.resealLog(ctx); err != nil {
 		return fmt.Errorf("log: %w", err)
 	}
-	if err := r.mark(stable, next.ActiveID()); err != nil {
+	if err := r.recordSoleKey(stable, next.ActiveID()); err != nil {
 		return err
 	}
-	r.config.Logger.Info("sealed the log and the snapshots with the active key", "key", next.ActiveID(), "took", time.Since(began))
+	r.config.Logger.Info("sealed the log and the snapshots with the active key", "key", next.ActiveID(), "took", time.Since(start))
 	return nil
 }
 
-// mark records that the disk needs only one key.
-func (r *resealer) mark(stable raft.StableStore, key string) error {
-	if err := stable.Set([]byte(sealedWith), []byte(key)); err != nil {
+// recordSoleKey records that the disk needs only one key.
+func (r *resealer) recordSoleKey(stable raft.StableStore, key string) error {
+	if err := stable.Set([]byte(sealedWithKey), []byte(key)); err != nil {
 		return err
 	}
 	r.soleKey.Store(key)
@@ -159,7 +159,7 @@ func (r *resealer) resealLog(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.config.Settings.checkRoom(r.config.Dir, file.Size()-int64(r.file.Stats().FreeAlloc)); err != nil {
+	if err := r.config.Settings.checkFreeSpace(r.config.Dir, file.Size()-int64(r.file.Stats().FreeAlloc)); err != nil {
 		return err
 	}
 	return rewriteLog(ctx, r.file, r.config)
@@ -167,7 +167,7 @@ func (r *resealer) resealLog(ctx context.Context) error {
 
 // resealSnapshots copies the newest snapshot if it has another key than the active one, and deletes those that do.
 func (r *resealer) resealSnapshots(ctx context.Context) error {
-	if err := r.awaitUnfinished(ctx); err != nil {
+	if err := r.waitForPendingSnapshots(ctx); err != nil {
 		return err
 	}
 	s, active := r.snapshots, r.config.Keyring.ActiveID()
@@ -176,12 +176,12 @@ func (r *resealer) resealSnapshots(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		i := slices.IndexFunc(metas, func(meta *raft.SnapshotMeta) bool { return s.keyOf(meta.ID) != active })
+		i := slices.IndexFunc(metas, func(meta *raft.SnapshotMeta) bool { return s.keyID(meta.ID) != active })
 		if i < 0 {
 			return nil
 		}
 		if i == 0 {
-			if err := r.config.Settings.checkRoom(r.config.Dir, metas[0].Size); err != nil {
+			if err := r.config.Settings.checkFreeSpace(r.config.Dir, metas[0].Size); err != nil {
 				return err
 			}
 			if err := s.copy(ctx, metas[0].ID); err != nil {
@@ -194,9 +194,9 @@ func (r *resealer) resealSnapshots(ctx context.Context) error {
 	}
 }
 
-// awaitUnfinished waits for the snapshots that are being written now, because they may have begun with the previous key.
+// waitForPendingSnapshots waits for the snapshots that are being written now, because they may have begun with the previous key.
 // A snapshot's directory is created before its key is chosen, so none is missed.
-func (r *resealer) awaitUnfinished(ctx context.Context) error {
+func (r *resealer) waitForPendingSnapshots(ctx context.Context) error {
 	entries, err := os.ReadDir(r.snapshots.dir)
 	for _, entry := range entries {
 		if !strings.HasSuffix(entry.Name(), temporarySuffix) {
@@ -213,8 +213,8 @@ func (r *resealer) awaitUnfinished(ctx context.Context) error {
 	return err
 }
 
-// keyOf returns the id of a snapshot's key, and nothing for a damaged one.
-func (s *sealedSnapshots) keyOf(id string) string {
+// keyID returns the id of a snapshot's key, and nothing for a damaged one.
+func (s *sealedSnapshots) keyID(id string) string {
 	_, file, err := s.openFile(id)
 	if err != nil {
 		return ""

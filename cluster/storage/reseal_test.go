@@ -16,9 +16,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-func TestReseal_leavesNothingUnderTheOldKey(t *testing.T) {
-	bench := newWorkbench(t)
-	s, old, entries := bench.open(t), bench.ring.ActiveID(), logEntries(1, copyEntries+1, 1)
+func TestReseal_removesAllUsesOfOldKey(t *testing.T) {
+	bench := newFixture(t)
+	s, old, entries := bench.open(t), bench.ring.ActiveID(), newLogEntries(1, copyEntries+1, 1)
 	storeEntries(t, s.Logs, entries)
 	takeSnapshot(t, s.Snapshots, 5, 1, []byte("older"))
 	takeSnapshot(t, s.Snapshots, 9, 1, []byte(marker))
@@ -27,12 +27,12 @@ func TestReseal_leavesNothingUnderTheOldKey(t *testing.T) {
 	closeStorage(t, bench.open(t))
 
 	var err error
-	if bench.ring, err = bench.ring.Without(old); err != nil {
+	if bench.ring, err = bench.ring.WithoutKey(old); err != nil {
 		t.Fatal(err)
 	}
 	s = bench.open(t)
 	defer closeStorage(t, s)
-	if meta, content := readNewest(t, s); !s.Resealed() || meta.Index != 9 || string(content) != marker {
+	if meta, content := readNewestSnapshot(t, s); !s.IsResealed() || meta.Index != 9 || string(content) != marker {
 		t.Errorf("the snapshot %+v has %q", meta, content)
 	}
 	for _, want := range entries {
@@ -41,19 +41,19 @@ func TestReseal_leavesNothingUnderTheOldKey(t *testing.T) {
 			t.Fatalf("entry %d: %q, %v", want.Index, got.Data, err)
 		}
 	}
-	wantNoMarker(t, bench.dir)
+	assertNoPlaintext(t, bench.dir)
 }
 
-// newResealBench returns a workbench whose storage follows its key ring quickly.
-func newResealBench(t *testing.T) *workbench {
-	bench := newWorkbench(t)
-	bench.reseal, bench.set.tick = true, 2*time.Millisecond
+// newResealFixture returns a workbench whose storage follows its key ring quickly.
+func newResealFixture(t *testing.T) *fixture {
+	bench := newFixture(t)
+	bench.reseal, bench.settings.tick = true, 2*time.Millisecond
 	return bench
 }
 
-func waitUntil(t *testing.T, what string, is func() bool) {
+func waitUntil(t *testing.T, what string, cond func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !is(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(30 * time.Second); !cond(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("timed out waiting until %s", what)
 		}
@@ -80,8 +80,8 @@ func filesSealedWith(t *testing.T, dir, key string) (paths []string) {
 	return paths
 }
 
-// wantLog compares a store with the in-memory one that got the same calls.
-func wantLog(t *testing.T, got raft.LogStore, want *raft.InmemStore, last uint64) {
+// assertLogsEqual compares a store with the in-memory one that got the same calls.
+func assertLogsEqual(t *testing.T, got raft.LogStore, want *raft.InmemStore, last uint64) {
 	t.Helper()
 	for index := uint64(1); index <= last; index++ {
 		var a, b raft.Log
@@ -92,21 +92,21 @@ func wantLog(t *testing.T, got raft.LogStore, want *raft.InmemStore, last uint64
 	}
 }
 
-func check(t *testing.T, errs ...error) {
+func requireNoError(t *testing.T, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func TestReseal_followsTheKeyRingWhileRaftWrites(t *testing.T) {
-	bench := newResealBench(t)
+func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
+	bench := newResealFixture(t)
 	s, model := bench.open(t), raft.NewInmemStore()
-	check(t, s.Stable.Set([]byte("LastVoteCand"), []byte("eu-2")))
+	requireNoError(t, s.Stable.Set([]byte("LastVoteCand"), []byte("eu-2")))
 	closeStorage(t, s) // the vote is now a key that the process never writes
 	s, old := bench.open(t), bench.ring.ActiveID()
 	last := uint64(2 * copyEntries)
-	check(t, s.Logs.StoreLogs(logEntries(1, last, 1)), model.StoreLogs(logEntries(1, last, 1)))
+	requireNoError(t, s.Logs.StoreLogs(newLogEntries(1, last, 1)), model.StoreLogs(newLogEntries(1, last, 1)))
 	takeSnapshot(t, s.Snapshots, 9, 1, []byte(marker))
 	if got := filesSealedWith(t, bench.dir, old); len(got) != 2 {
 		t.Fatalf("before the rotation, the key is in %v, want the log and the snapshot", got)
@@ -119,7 +119,7 @@ func TestReseal_followsTheKeyRingWhileRaftWrites(t *testing.T) {
 		for !stop.Load() {
 			// A new leader replaces the end of the log.
 			term++
-			entries := logEntries(last-1, last+2, term)
+			entries := newLogEntries(last-1, last+2, term)
 			err := errors.Join(s.Stable.SetUint64([]byte(CurrentTerm), term), s.Logs.DeleteRange(last-1, last), s.Logs.StoreLogs(entries),
 				model.StoreLogs(entries), s.Logs.GetLog(5, new(raft.Log)))
 			if last += 2; err != nil {
@@ -130,7 +130,7 @@ func TestReseal_followsTheKeyRingWhileRaftWrites(t *testing.T) {
 	})
 	for range 3 {
 		bench.ring.Replace(bench.ring.Rotate())
-		waitUntil(t, "the disk is resealed", s.Resealed)
+		waitUntil(t, "the disk is resealed", s.IsResealed)
 	}
 	stop.Store(true)
 	writer.Wait()
@@ -140,50 +140,50 @@ func TestReseal_followsTheKeyRingWhileRaftWrites(t *testing.T) {
 	closeStorage(t, s)
 
 	for _, id := range bench.ring.IDs() {
-		if without, err := bench.ring.Without(id); err == nil {
+		if without, err := bench.ring.WithoutKey(id); err == nil {
 			bench.ring = without
 		}
 	}
 	bench.reseal = false
 	s = bench.open(t)
 	defer closeStorage(t, s)
-	wantLog(t, s.Logs, model, last+1)
+	assertLogsEqual(t, s.Logs, model, last+1)
 	vote, _ := s.Stable.Get([]byte("LastVoteCand"))
 	if got, _ := s.Stable.GetUint64([]byte(CurrentTerm)); got != term || string(vote) != "eu-2" {
 		t.Errorf("term %d and vote %q, want %d and eu-2", got, vote, term)
 	}
-	if meta, content := readNewest(t, s); meta.Index != 9 || string(content) != marker {
+	if meta, content := readNewestSnapshot(t, s); meta.Index != 9 || string(content) != marker {
 		t.Errorf("the snapshot %+v has %q", meta, content)
 	}
 }
 
 // Each kind of write is made after the copy has passed its place, and before the files are swapped.
-func TestLogCopy_repeatsLaterWrites(t *testing.T) {
+func TestLogCopy_replaysConcurrentWrites(t *testing.T) {
 	type store interface {
 		raft.LogStore
 		raft.StableStore
 	}
 	for name, write := range map[string]func(store) error{
-		"append":       func(s store) error { return s.StoreLogs(logEntries(21, 25, 1)) },
-		"after a gap":  func(s store) error { return s.StoreLogs(logEntries(2*copyEntries, 2*copyEntries+1, 2)) },
-		"overwrite":    func(s store) error { return s.StoreLogs(logEntries(18, 19, 2)) },
+		"append":       func(s store) error { return s.StoreLogs(newLogEntries(21, 25, 1)) },
+		"after a gap":  func(s store) error { return s.StoreLogs(newLogEntries(2*copyEntries, 2*copyEntries+1, 2)) },
+		"overwrite":    func(s store) error { return s.StoreLogs(newLogEntries(18, 19, 2)) },
 		"compact":      func(s store) error { return s.DeleteRange(1, 10) },
 		"delete all":   func(s store) error { return s.DeleteRange(1, 20) },
-		"replace tail": func(s store) error { return errors.Join(s.DeleteRange(15, 20), s.StoreLogs(logEntries(15, 16, 2))) },
+		"replace tail": func(s store) error { return errors.Join(s.DeleteRange(15, 20), s.StoreLogs(newLogEntries(15, 16, 2))) },
 		"vote":         func(s store) error { return s.SetUint64([]byte(CurrentTerm), 7) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, model := newWorkbench(t).open(t), raft.NewInmemStore()
+			s, model := newFixture(t).open(t), raft.NewInmemStore()
 			defer closeStorage(t, s)
 			disk := s.Stable.(store) // below the cache
-			check(t, disk.StoreLogs(logEntries(1, 20, 1)), model.StoreLogs(logEntries(1, 20, 1)))
+			requireNoError(t, disk.StoreLogs(newLogEntries(1, 20, 1)), model.StoreLogs(newLogEntries(1, 20, 1)))
 			c, err := beginLogCopy(s.bolt, s.resealer.config)
-			check(t, err)
+			requireNoError(t, err)
 			if done, err := c.step(); !done || err != nil {
 				t.Fatalf("step: %t, %v", done, err)
 			}
-			check(t, write(disk), write(model), c.replace(), c.close())
-			wantLog(t, disk, model, 2*copyEntries+2)
+			requireNoError(t, write(disk), write(model), c.replace(), c.close())
+			assertLogsEqual(t, disk, model, 2*copyEntries+2)
 			got, _ := disk.GetUint64([]byte(CurrentTerm))
 			if want, _ := model.GetUint64([]byte(CurrentTerm)); got != want {
 				t.Errorf("term %d, want %d", got, want)
@@ -192,49 +192,49 @@ func TestLogCopy_repeatsLaterWrites(t *testing.T) {
 	}
 }
 
-func TestReseal_waitsForASnapshotThatBeganWithTheOldKey(t *testing.T) {
-	bench := newResealBench(t)
+func TestReseal_waitsForSnapshotStartedWithOldKey(t *testing.T) {
+	bench := newResealFixture(t)
 	s, old := bench.open(t), bench.ring.ActiveID()
 	defer closeStorage(t, s)
 	_, transport := raft.NewInmemTransport("")
 	sink, err := s.Snapshots.Create(raft.SnapshotVersionMax, 9, 1, raft.Configuration{}, 1, transport)
-	check(t, err)
+	requireNoError(t, err)
 	bench.ring.Replace(bench.ring.Rotate())
-	waitUntil(t, "it waits or is done", func() bool { return s.Resealed() || strings.Contains(bench.log.String(), "waiting for a snapshot") })
+	waitUntil(t, "it waits or is done", func() bool { return s.IsResealed() || strings.Contains(bench.log.String(), "waiting for a snapshot") })
 	_, err = sink.Write([]byte(marker))
-	check(t, err, sink.Close())
-	waitUntil(t, "the disk is resealed", s.Resealed)
+	requireNoError(t, err, sink.Close())
+	waitUntil(t, "the disk is resealed", s.IsResealed)
 	if got := filesSealedWith(t, bench.dir, old); got != nil {
 		t.Errorf("the old key is still in %v", got)
 	}
-	if _, content := readNewest(t, s); string(content) != marker {
+	if _, content := readNewestSnapshot(t, s); string(content) != marker {
 		t.Errorf("the snapshot has %q", content)
 	}
 }
 
 // The node stops while its disk needs two keys, and starts with the first one active again.
-func TestReseal_needsRoomAndSurvivesAnInterruption(t *testing.T) {
-	bench := newResealBench(t)
+func TestReseal_requiresFreeSpaceAndResumesAfterRestart(t *testing.T) {
+	bench := newResealFixture(t)
 	var free atomic.Uint64
-	free.Store(bench.set.minFree + 1) // enough for writes, but not for a copy
-	bench.set.DiskSpace = func(string) (uint64, uint64, error) { return free.Load(), 1 << 41, nil }
+	free.Store(bench.settings.minFree + 1) // enough for writes, but not for a copy
+	bench.settings.DiskSpace = func(string) (uint64, uint64, error) { return free.Load(), 1 << 41, nil }
 	s, first := bench.open(t), bench.ring.ActiveID()
 	bench.ring.Replace(bench.ring.Rotate())
 	second := bench.ring.ActiveID()
 	waitUntil(t, "it asks for room", func() bool { return strings.Contains(bench.log.String(), "make room") })
-	storeEntries(t, s.Logs, logEntries(1, 3, 1))
+	storeEntries(t, s.Logs, newLogEntries(1, 3, 1))
 	closeStorage(t, s)
 
 	var err error
 	bench.ring, err = bench.ring.Activate(first)
-	check(t, err)
+	requireNoError(t, err)
 	s = bench.open(t)
 	defer closeStorage(t, s)
-	if s.Resealed() || filesSealedWith(t, bench.dir, second) == nil {
-		t.Fatalf("Resealed is %t, and the second key is in %v", s.Resealed(), filesSealedWith(t, bench.dir, second))
+	if s.IsResealed() || filesSealedWith(t, bench.dir, second) == nil {
+		t.Fatalf("Resealed is %t, and the second key is in %v", s.IsResealed(), filesSealedWith(t, bench.dir, second))
 	}
 	free.Store(1 << 40)
-	waitUntil(t, "the disk is resealed", s.Resealed)
+	waitUntil(t, "the disk is resealed", s.IsResealed)
 	if got := filesSealedWith(t, bench.dir, second); got != nil {
 		t.Errorf("the second key is still in %v", got)
 	}

@@ -73,23 +73,23 @@ func snapshotBox(keyring *seal.Keyring, id seal.Identity) *seal.Box {
 	return keyring.Box("raft-snapshot", id.Region, id.Cluster)
 }
 
-// line is the label of a snapshot; it depends on nothing else, so its length is known without reading the file.
-func (s *sealedSnapshots) line(index, term uint64) []byte {
-	return label{Region: s.id.Region, Cluster: s.id.Cluster, Index: index, Term: term}.line(labelSnapshot)
+// labelLine is the label of a snapshot; it depends on nothing else, so its length is known without reading the file.
+func (s *sealedSnapshots) labelLine(index, term uint64) []byte {
+	return label{Region: s.id.Region, Cluster: s.id.Cluster, Index: index, Term: term}.encode(labelSnapshot)
 }
 
 // Create implements raft.SnapshotStore.
 func (s *sealedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration, configurationIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
-	began, mark := time.Now(), s.tally.mark()
+	start, mark := time.Now(), s.tally.mark()
 	inner, err := s.inner.Create(version, index, term, configuration, configurationIndex, trans)
 	if err != nil {
 		return nil, fmt.Errorf("create snapshot: %w", err)
 	}
-	line := s.line(index, term)
+	line := s.labelLine(index, term)
 	if _, err := inner.Write(line); err != nil {
 		return nil, fmt.Errorf("create snapshot: %w", errors.Join(err, inner.Cancel()))
 	}
-	sink := &sealedSink{store: s, inner: inner, began: began, mark: mark}
+	sink := &sealedSink{store: s, inner: inner, start: start, mark: mark}
 	if sink.file, err = os.Open(filepath.Join(s.dir, inner.ID()+temporarySuffix, stateFile)); err != nil {
 		return nil, fmt.Errorf("create snapshot: %w", errors.Join(err, inner.Cancel()))
 	}
@@ -108,7 +108,7 @@ func (s *sealedSnapshots) List() ([]*raft.SnapshotMeta, error) {
 	}
 	for _, meta := range metas {
 		// A file that is too short for a snapshot lists as empty; Open says what is wrong with it.
-		meta.Size, _ = plainSize(meta.Size - int64(len(s.line(meta.Index, meta.Term))))
+		meta.Size, _ = plainSize(meta.Size - int64(len(s.labelLine(meta.Index, meta.Term))))
 	}
 	return metas, nil
 }
@@ -137,12 +137,12 @@ func (s *sealedSnapshots) openFile(id string) (*raft.SnapshotMeta, *os.File, err
 	if err != nil {
 		return nil, nil, err
 	}
-	at := slices.IndexFunc(metas, func(meta *raft.SnapshotMeta) bool { return meta.ID == id })
-	if at < 0 {
+	i := slices.IndexFunc(metas, func(meta *raft.SnapshotMeta) bool { return meta.ID == id })
+	if i < 0 {
 		return nil, nil, os.ErrNotExist
 	}
 	file, err := os.Open(filepath.Join(s.dir, id, stateFile))
-	return metas[at], file, err
+	return metas[i], file, err
 }
 
 func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain io.Reader, size int64, err error) {
@@ -153,7 +153,7 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 	if err := found.check(s.id); err != nil {
 		return nil, 0, err
 	}
-	if !bytes.Equal(line, s.line(meta.Index, meta.Term)) {
+	if !bytes.Equal(line, s.labelLine(meta.Index, meta.Term)) {
 		return nil, 0, fmt.Errorf("%w: it is of entry %d in term %d, while its meta.json says entry %d in term %d",
 			seal.ErrNotAuthentic, found.Index, found.Term, meta.Index, meta.Term)
 	}
@@ -187,13 +187,13 @@ func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.Snaps
 	if err != nil {
 		return nil, fmt.Errorf("the newest snapshot cannot be used: %w: %s", err, advice)
 	}
-	refused := restore(plain)
+	restoreErr := restore(plain)
 	_, err = io.Copy(io.Discard, plain)
 	if err := errors.Join(err, plain.Close()); err != nil {
 		return nil, fmt.Errorf("the newest snapshot cannot be used: open snapshot %s: %w: %s", newest, err, advice)
 	}
-	if refused != nil { // though it is whole
-		return nil, fmt.Errorf("the newest snapshot %s cannot be restored: %w", newest, refused)
+	if restoreErr != nil { // though it is whole
+		return nil, fmt.Errorf("the newest snapshot %s cannot be restored: %w", newest, restoreErr)
 	}
 	s.metrics.snapshotBytes.Set(float64(meta.Size))
 	return meta, nil
@@ -226,7 +226,7 @@ type sealedSink struct {
 	store  *sealedSnapshots
 	inner  raft.SnapshotSink
 	stream io.WriteCloser
-	began  time.Time
+	start  time.Time
 	mark   int64 // of the log's tally, when the snapshot began
 
 	file          *os.File // that inner writes
@@ -239,14 +239,14 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// flushEvery is how much of a snapshot goes to the disk at a time. The log's own flushes would wait for all of it otherwise, and with them
+// snapshotSyncBytes is how much of a snapshot goes to the disk at a time. The log's own flushes would wait for all of it otherwise, and with them
 // every write.
-const flushEvery = 4 << 20
+const snapshotSyncBytes = 4 << 20
 
 func (k *sealedSink) writeSealed(p []byte) (int, error) {
 	n, err := k.inner.Write(p)
-	before := k.sealed / flushEvery
-	if k.sealed += int64(n); err == nil && k.sealed/flushEvery > before {
+	before := k.sealed / snapshotSyncBytes
+	if k.sealed += int64(n); err == nil && k.sealed/snapshotSyncBytes > before {
 		err = k.file.Sync()
 	}
 	return n, err
@@ -287,8 +287,8 @@ func (k *sealedSink) finish() error {
 	if err := k.inner.Close(); err != nil {
 		return fmt.Errorf("close snapshot: %w", err)
 	}
-	took := time.Since(k.began)
-	k.store.tally.cover(k.mark)
+	took := time.Since(k.start)
+	k.store.tally.markCovered(k.mark)
 	k.store.metrics.snapshotBytes.Set(float64(k.plain))
 	k.store.metrics.snapshotSeconds.Observe(took.Seconds())
 	k.store.logger.Info("wrote a snapshot", "snapshot", k.ID(), "bytes", k.plain, "took", took)

@@ -29,8 +29,8 @@ func readSnapshot(t *testing.T, s raft.SnapshotStore, id string) (*raft.Snapshot
 	return meta, content
 }
 
-func TestSnapshotRoundTrip(t *testing.T) {
-	s := newWorkbench(t).open(t)
+func TestSnapshot_roundTrip(t *testing.T) {
+	s := newFixture(t).open(t)
 	defer closeStorage(t, s)
 	const chunk = 64 << 10
 	for i, size := range []int{0, 1, 100, chunk - 1, chunk, chunk + 1, 3 * chunk, 3*chunk + 17, 1 << 20} {
@@ -86,8 +86,8 @@ func TestPlainSize(t *testing.T) {
 	}
 }
 
-func TestSnapshotSinkEnds(t *testing.T) {
-	s := newWorkbench(t).open(t)
+func TestSnapshotSink_cancelAndCloseAreIdempotent(t *testing.T) {
+	s := newFixture(t).open(t)
 	defer closeStorage(t, s)
 	create := func() raft.SnapshotSink {
 		sink, err := s.Snapshots.Create(1, 5, 1, raft.Configuration{}, 1, nil)
@@ -99,13 +99,13 @@ func TestSnapshotSinkEnds(t *testing.T) {
 		}
 		return sink
 	}
-	cancelled := create()
+	canceled := create()
 	for range 2 { // raft cancels again after Persist did
-		if err := cancelled.Cancel(); err != nil {
+		if err := canceled.Cancel(); err != nil {
 			t.Error(err)
 		}
 	}
-	if err := cancelled.Close(); err == nil {
+	if err := canceled.Close(); err == nil {
 		t.Error("a cancelled snapshot can be closed")
 	}
 	if metas, err := s.Snapshots.List(); err != nil || len(metas) != 0 {
@@ -125,8 +125,8 @@ func TestSnapshotSinkEnds(t *testing.T) {
 	}
 }
 
-func TestSnapshotLeftovers(t *testing.T) {
-	bench := newWorkbench(t)
+func TestOpen_removesUnfinishedSnapshots(t *testing.T) {
+	bench := newFixture(t)
 	s := bench.open(t)
 	takeSnapshot(t, s.Snapshots, 5, 1, []byte("state"))
 	sink, err := s.Snapshots.Create(1, 9, 1, raft.Configuration{}, 1, nil)
@@ -151,8 +151,8 @@ func TestSnapshotLeftovers(t *testing.T) {
 	}
 }
 
-// reseal changes a snapshot's state file and makes raft's own checksum agree, as somebody with the disk in hand could.
-func reseal(t *testing.T, dir, id string, change func(state []byte) []byte) {
+// tamperWithSnapshot changes a snapshot's state file and makes raft's own checksum agree, as somebody with the disk in hand could.
+func tamperWithSnapshot(t *testing.T, dir, id string, change func(state []byte) []byte) {
 	t.Helper()
 	statePath, metaPath := filepath.Join(dir, snapshotDirectory, id, "state.bin"), filepath.Join(dir, snapshotDirectory, id, "meta.json")
 	state, err := os.ReadFile(statePath)
@@ -179,41 +179,41 @@ func reseal(t *testing.T, dir, id string, change func(state []byte) []byte) {
 	}
 }
 
-func TestStartRefusesTheNewestSnapshot(t *testing.T) {
+func TestOpen_rejectsInvalidNewestSnapshot(t *testing.T) {
 	flip := func(at int) func([]byte) []byte {
 		return func(state []byte) []byte {
 			state[(at+len(state))%len(state)] ^= 1
 			return state
 		}
 	}
-	cut := func(n int) func([]byte) []byte { return func(state []byte) []byte { return state[:len(state)-n] } }
+	truncate := func(n int) func([]byte) []byte { return func(state []byte) []byte { return state[:len(state)-n] } }
 	ring := seal.GenerateKeyring()
 	tests := map[string]struct {
-		change func(state []byte) []byte
-		id     seal.Identity
-		ring   *seal.Keyring
-		is     error
-		say    []string
+		change   func(state []byte) []byte
+		id       seal.Identity
+		ring     *seal.Keyring
+		wantErr  error
+		wantText []string
 	}{
-		"another region":       {nil, seal.Identity{Region: "us", Cluster: ourID.Cluster}, ring, errForeignFile, []string{`region "eu"`, `region "us"`}},
-		"another cluster":      {nil, seal.Identity{Region: "eu", Cluster: "another"}, ring, errForeignFile, []string{ourID.Cluster}},
-		"another key ring":     {nil, ourID, seal.GenerateKeyring(), seal.ErrUnknownKey, []string{"unknown key: " + ring.ActiveID()}},
-		"altered label":        {flip(60), ourID, ring, nil, nil},
-		"altered at the end":   {flip(-1), ourID, ring, seal.ErrNotAuthentic, nil},
-		"altered in between":   {flip(-100_000), ourID, ring, seal.ErrNotAuthentic, []string{"chunk"}},
-		"cut by a byte":        {cut(1), ourID, ring, seal.ErrNotAuthentic, nil},
-		"cut by a chunk":       {cut(sealedChunk + sealedTag), ourID, ring, seal.ErrNotAuthentic, nil},
-		"cut to the label":     {func(state []byte) []byte { return state[:bytes.IndexByte(state, '\n')+1] }, ourID, ring, seal.ErrNotAuthentic, nil},
-		"empty":                {func([]byte) []byte { return nil }, ourID, ring, seal.ErrNotAuthentic, nil},
-		"not one of ours":      {func([]byte) []byte { return []byte("state\n") }, ourID, ring, seal.ErrNotAuthentic, []string{"no snapshot file"}},
-		"of a newer release":   {func(s []byte) []byte { return bytes.Replace(s, []byte("snapshot 1"), []byte("snapshot 2"), 1) }, ourID, ring, nil, []string{"a newer one"}},
-		"relabelled":           {func(s []byte) []byte { return bytes.Replace(s, []byte(`"eu"`), []byte(`"us"`), 1) }, seal.Identity{Region: "us", Cluster: ourID.Cluster}, ring, seal.ErrNotAuthentic, nil},
-		"of another index":     {func(s []byte) []byte { return bytes.Replace(s, []byte(`"index":20`), []byte(`"index":21`), 1) }, ourID, ring, seal.ErrNotAuthentic, []string{"entry 21", "entry 20"}},
-		"the older one's file": {nil, ourID, ring, seal.ErrNotAuthentic, []string{"entry 10", "entry 20"}},
+		"another region":       {nil, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, ring, errForeignFile, []string{`region "eu"`, `region "us"`}},
+		"another cluster":      {nil, seal.Identity{Region: "eu", Cluster: "another"}, ring, errForeignFile, []string{testIdentity.Cluster}},
+		"another key ring":     {nil, testIdentity, seal.GenerateKeyring(), seal.ErrUnknownKey, []string{"unknown key: " + ring.ActiveID()}},
+		"altered label":        {flip(60), testIdentity, ring, nil, nil},
+		"altered at the end":   {flip(-1), testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"altered in between":   {flip(-100_000), testIdentity, ring, seal.ErrNotAuthentic, []string{"chunk"}},
+		"cut by a byte":        {truncate(1), testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"cut by a chunk":       {truncate(sealedChunk + sealedTag), testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"cut to the label":     {func(state []byte) []byte { return state[:bytes.IndexByte(state, '\n')+1] }, testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"empty":                {func([]byte) []byte { return nil }, testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"not one of ours":      {func([]byte) []byte { return []byte("state\n") }, testIdentity, ring, seal.ErrNotAuthentic, []string{"no snapshot file"}},
+		"of a newer release":   {func(s []byte) []byte { return bytes.Replace(s, []byte("snapshot 1"), []byte("snapshot 2"), 1) }, testIdentity, ring, nil, []string{"a newer one"}},
+		"relabelled":           {func(s []byte) []byte { return bytes.Replace(s, []byte(`"eu"`), []byte(`"us"`), 1) }, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, ring, seal.ErrNotAuthentic, nil},
+		"of another index":     {func(s []byte) []byte { return bytes.Replace(s, []byte(`"index":20`), []byte(`"index":21`), 1) }, testIdentity, ring, seal.ErrNotAuthentic, []string{"entry 21", "entry 20"}},
+		"the older one's file": {nil, testIdentity, ring, seal.ErrNotAuthentic, []string{"entry 10", "entry 20"}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			bench := newWorkbench(t)
+			bench := newFixture(t)
 			bench.ring = ring
 			s := bench.open(t)
 			older := takeSnapshot(t, s.Snapshots, 10, 1, []byte("older"))
@@ -227,7 +227,7 @@ func TestStartRefusesTheNewestSnapshot(t *testing.T) {
 				test.change = func([]byte) []byte { return state }
 			}
 			if test.change != nil {
-				reseal(t, bench.dir, newest, test.change)
+				tamperWithSnapshot(t, bench.dir, newest, test.change)
 			}
 			bench.id, bench.ring = test.id, test.ring
 			bench.restore = func(in io.Reader) error {
@@ -240,16 +240,16 @@ func TestStartRefusesTheNewestSnapshot(t *testing.T) {
 			if err == nil {
 				closeStorage(t, s)
 			}
-			wantErrorSaying(t, err, append(test.say, newest, "join again")...)
-			if test.is != nil && !errors.Is(err, test.is) {
-				t.Errorf("answered %v, want %v", err, test.is)
+			assertErrorContains(t, err, append(test.wantText, newest, "join again")...)
+			if test.wantErr != nil && !errors.Is(err, test.wantErr) {
+				t.Errorf("answered %v, want %v", err, test.wantErr)
 			}
 		})
 	}
 }
 
 func TestOpen_restoresTheNewestSnapshot(t *testing.T) {
-	bench := newWorkbench(t)
+	bench := newFixture(t)
 	bench.restore = func(io.Reader) error { return errors.New("there is nothing to restore") }
 	s := bench.open(t)
 	takeSnapshot(t, s.Snapshots, 10, 1, []byte("older"))
@@ -266,19 +266,19 @@ func TestOpen_restoresTheNewestSnapshot(t *testing.T) {
 		t.Errorf("restored %q", restored)
 	}
 
-	refusal := errors.New("run a newer release")
-	bench.restore = func(io.Reader) error { return refusal }
+	restoreErr := errors.New("run a newer release")
+	bench.restore = func(io.Reader) error { return restoreErr }
 	_, err := bench.tryOpen()
-	wantErrorSaying(t, err, newest)
-	if !errors.Is(err, refusal) {
+	assertErrorContains(t, err, newest)
+	if !errors.Is(err, restoreErr) {
 		t.Errorf("answered %v", err)
 	}
 }
 
-func TestStartRefusesASnapshotWithoutMeta(t *testing.T) {
+func TestOpen_rejectsSnapshotWithInvalidMetadata(t *testing.T) {
 	for name, meta := range map[string]string{"damaged": `{"Versi`, "of an unknown version": `{"Version":99}`} {
 		t.Run(name, func(t *testing.T) {
-			bench := newWorkbench(t)
+			bench := newFixture(t)
 			s := bench.open(t)
 			takeSnapshot(t, s.Snapshots, 10, 1, []byte("older"))
 			newest := takeSnapshot(t, s.Snapshots, 20, 1, []byte("newest"))
@@ -288,14 +288,14 @@ func TestStartRefusesASnapshotWithoutMeta(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err := bench.tryOpen()
-			wantErrorSaying(t, err, newest, "meta.json", "join again")
+			assertErrorContains(t, err, newest, "meta.json", "join again")
 		})
 	}
 }
 
 // Index 9 is older than 10 although its name sorts behind.
-func TestNewestSnapshotByNumber(t *testing.T) {
-	bench := newWorkbench(t)
+func TestOpen_sortsSnapshotsNumerically(t *testing.T) {
+	bench := newFixture(t)
 	s := bench.open(t)
 	takeSnapshot(t, s.Snapshots, 9, 9, []byte("older"))
 	takeSnapshot(t, s.Snapshots, 10, 10, []byte("newest"))
@@ -303,8 +303,8 @@ func TestNewestSnapshotByNumber(t *testing.T) {
 	closeStorage(t, bench.open(t))
 }
 
-func TestSnapshotWriteFails(t *testing.T) {
-	bench := newWorkbench(t)
+func TestSnapshot_isDiscardedAfterWriteError(t *testing.T) {
+	bench := newFixture(t)
 	s := bench.open(t)
 	defer closeStorage(t, s)
 	sink, err := s.Snapshots.Create(1, 5, 1, raft.Configuration{}, 1, nil)
@@ -335,7 +335,7 @@ func (failingSink) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
 // A file system may lose the names in a directory that was not synced, and the log is compacted once the snapshot exists.
 func TestSnapshot_isDiscardedIfItsDirectoryCannotBeSynced(t *testing.T) {
-	s := newWorkbench(t).open(t)
+	s := newFixture(t).open(t)
 	defer closeStorage(t, s)
 	var synced []os.DirEntry
 	s.Snapshots.(*sealedSnapshots).syncDirectory = func(dir string) error {
@@ -347,7 +347,7 @@ func TestSnapshot_isDiscardedIfItsDirectoryCannotBeSynced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantErrorSaying(t, sink.Close(), "sync failed")
+	assertErrorContains(t, sink.Close(), "sync failed")
 	if len(synced) != 2 || synced[0].Name() != "meta.json" || synced[1].Name() != stateFile {
 		t.Errorf("synced a directory with %v, want the snapshot's two files", synced)
 	}

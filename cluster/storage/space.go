@@ -14,17 +14,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ErrLow says that the disk is nearly full. Writes stop while there is still room, so that the log itself never
+// ErrLowSpace says that the disk is nearly full. Writes stop while there is still room, so that the log itself never
 // meets a full disk, which bbolt does not survive well.
-var ErrLow = errors.New("storage_low")
+var ErrLowSpace = errors.New("storage_low")
 
-// survey measures the disk periodically, so that no request has to wait for it.
-type survey struct {
-	set     Settings
-	dir     string
-	bolt    *logFile
-	metrics *metrics
-	logger  *slog.Logger
+// spaceMonitor measures the disk periodically, so that no request has to wait for it.
+type spaceMonitor struct {
+	settings Settings
+	dir      string
+	bolt     *logFile
+	metrics  *metrics
+	logger   *slog.Logger
 
 	low  atomic.Pointer[lowSpace] // nil: enough room
 	stop context.CancelFunc
@@ -33,34 +33,34 @@ type survey struct {
 
 type lowSpace struct{ free, limit uint64 }
 
-// startSurvey measures once, then in the background until Close.
-func startSurvey(config Config, bolt *logFile, metrics *metrics) *survey {
+// startSpaceMonitor measures once, then in the background until Close.
+func startSpaceMonitor(config Config, bolt *logFile, metrics *metrics) *spaceMonitor {
 	ctx, stop := context.WithCancel(context.Background())
-	s := &survey{set: config.Settings, dir: config.Dir, bolt: bolt, metrics: metrics, logger: config.Logger, stop: stop}
+	s := &spaceMonitor{settings: config.Settings, dir: config.Dir, bolt: bolt, metrics: metrics, logger: config.Logger, stop: stop}
 	s.measure()
 	s.done.Go(func() { s.run(ctx) })
-	s.done.Go(func() { bolt.RunMetrics(ctx, s.set.Survey) }) // the free list's gauges, see telemetry.RaftSink
+	s.done.Go(func() { bolt.RunMetrics(ctx, s.settings.SpaceCheckInterval) }) // the free list's gauges, see telemetry.RaftSink
 	return s
 }
 
 // Close ends the goroutines.
-func (s *survey) Close() {
+func (s *spaceMonitor) Close() {
 	s.stop()
 	s.done.Wait()
 }
 
-// Healthy returns ErrLow while too little of the disk is free.
-func (s *survey) Healthy() error {
+// Healthy returns ErrLowSpace while too little of the disk is free.
+func (s *spaceMonitor) Healthy() error {
 	low := s.low.Load()
 	if low == nil {
 		return nil
 	}
 	return fmt.Errorf("%w: %d MiB are free on the disk of %s, and below %d MiB writes are refused: make room or enlarge the disk",
-		ErrLow, low.free>>20, s.dir, low.limit>>20)
+		ErrLowSpace, low.free>>20, s.dir, low.limit>>20)
 }
 
-func (s *survey) run(ctx context.Context) {
-	ticker := time.NewTicker(s.set.Survey)
+func (s *spaceMonitor) run(ctx context.Context) {
+	ticker := time.NewTicker(s.settings.SpaceCheckInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -72,41 +72,43 @@ func (s *survey) run(ctx context.Context) {
 	}
 }
 
-func (s *survey) measure() {
+func (s *spaceMonitor) measure() {
 	if file, err := os.Stat(filepath.Join(s.dir, boltFile)); err == nil {
 		s.metrics.fileBytes.Set(float64(file.Size()))
 	}
 	s.metrics.freePageBytes.Set(float64(s.bolt.Stats().FreeAlloc))
-	free, total, err := s.set.DiskSpace(s.dir)
+	free, total, err := s.settings.DiskSpace(s.dir)
 	if err != nil {
 		s.logger.Warn("cannot measure the disk", "error", err)
 		return
 	}
 	s.metrics.diskFreeBytes.Set(float64(free))
-	limit := s.set.Reserve(total)
+	limit := s.settings.MinFreeBytes(total)
 	s.metrics.diskLimit.Set(float64(limit))
-	was := s.low.Load() != nil
+	wasLow := s.low.Load() != nil
 	if free >= limit {
 		s.low.Store(nil)
-		if was {
+		if wasLow {
 			s.logger.Info("the disk has room again", "free_bytes", free, "limit_bytes", limit)
 		}
 		return
 	}
 	s.low.Store(&lowSpace{free: free, limit: limit})
-	if !was {
+	if !wasLow {
 		s.logger.Error("the disk is nearly full: writes are refused", "free_bytes", free, "limit_bytes", limit)
 	}
 }
 
-// Reserve returns how many bytes of a disk must be free for writes to go on.
-func (s Settings) Reserve(total uint64) uint64 { return min(s.minFree, total/100*s.minFreePercent) }
+// MinFreeBytes returns how many bytes of a disk must be free for writes to go on.
+func (s Settings) MinFreeBytes(total uint64) uint64 {
+	return min(s.minFree, total/100*s.minFreePercent)
+}
 
-// checkRoom returns an error if writing size more bytes would make the disk nearly full. All nodes reseal their disks at the
+// checkFreeSpace returns an error if writing size more bytes would make the disk nearly full. All nodes reseal their disks at the
 // same time, so that would stop the writes of the whole region.
-func (s Settings) checkRoom(dir string, size int64) error {
+func (s Settings) checkFreeSpace(dir string, size int64) error {
 	free, total, err := s.DiskSpace(dir)
-	if need := s.Reserve(total) + uint64(max(size, 0)); err == nil && free < need {
+	if need := s.MinFreeBytes(total) + uint64(max(size, 0)); err == nil && free < need {
 		return fmt.Errorf("it needs %d MiB free on the disk of %s: make room or enlarge the disk", need>>20+1, dir)
 	}
 	return nil // the survey reports a disk that cannot be measured

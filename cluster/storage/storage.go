@@ -40,7 +40,7 @@ type Storage struct {
 	bolt     *logFile
 	resealer *resealer
 	watchdog *watchdog
-	survey   *survey
+	space    *spaceMonitor
 	tally    *logTally
 	metrics  *metrics
 }
@@ -60,9 +60,9 @@ type Settings struct {
 	minFree        uint64
 	minFreePercent uint64
 
-	Survey    time.Duration // how often the disk is measured
-	DiskSpace func(dir string) (free, total uint64, err error)
-	Faults    Faults // nil: none
+	SpaceCheckInterval time.Duration // how often the disk is measured
+	DiskSpace          func(dir string) (free, total uint64, err error)
+	Faults             Faults // nil: none
 }
 
 // Faults lets a test delay, hang or fail a call where a disk would, while the watchdog's clock is running. Call carries the
@@ -74,15 +74,15 @@ type Faults interface {
 // DefaultSettings are those of a real node.
 func DefaultSettings() Settings {
 	return Settings{
-		slow:           2 * time.Second,
-		tick:           250 * time.Millisecond,
-		lockTimeout:    5 * time.Second,
-		compactFree:    1 << 30,
-		compactRatio:   4,
-		minFree:        2 << 30,
-		minFreePercent: 10,
-		Survey:         2 * time.Second,
-		DiskSpace:      diskSpace,
+		slow:               2 * time.Second,
+		tick:               250 * time.Millisecond,
+		lockTimeout:        5 * time.Second,
+		compactFree:        1 << 30,
+		compactRatio:       4,
+		minFree:            2 << 30,
+		minFreePercent:     10,
+		SpaceCheckInterval: 2 * time.Second,
+		DiskSpace:          diskSpace,
 	}
 }
 
@@ -132,7 +132,7 @@ func Open(config Config) (*Storage, error) {
 		return nil, fmt.Errorf("open storage: %w", errors.Join(err, s.closeFiles()))
 	}
 	s.watchdog = startWatchdog(config, s.metrics)
-	s.survey = startSurvey(config, s.bolt, s.metrics)
+	s.space = startSpaceMonitor(config, s.bolt, s.metrics)
 	log := newSealedLog(s.bolt, config.Keyring, config.Identity, s.tally, s.metrics)
 	s.resealer = &resealer{config: config, nodeRing: nodeRing, file: s.bolt, log: log, snapshots: snapshots}
 	watched := newWatchedStore(log, s.bolt, s.watchdog, config)
@@ -177,7 +177,7 @@ func (s *Storage) open(config Config) (*sealedSnapshots, error) {
 func (s *Storage) Close() error {
 	s.resealer.Close()
 	s.watchdog.Close()
-	s.survey.Close()
+	s.space.Close()
 	if err := s.closeFiles(); err != nil {
 		return fmt.Errorf("close storage: %w", err)
 	}
@@ -193,24 +193,24 @@ func (s *Storage) closeFiles() error {
 	return errors.Join(err, s.lock.Close())
 }
 
-// Healthy returns nil, or why this node should take no writes: ErrStalled while a call is slow, ErrLow while the disk is
+// Healthy returns nil, or why this node should take no writes: ErrStalled while a call is slow, ErrLowSpace while the disk is
 // nearly full. It only looks at what was measured last, and never waits.
 func (s *Storage) Healthy() error {
 	if err := s.watchdog.Healthy(); err != nil {
 		return err
 	}
-	return s.survey.Healthy()
+	return s.space.Healthy()
 }
 
-// Resealed reports whether the log and the snapshots need no key but the ring's active one. It never waits.
-func (s *Storage) Resealed() bool { return s.resealer.resealed() }
+// IsResealed reports whether the log and the snapshots need no key but the ring's active one. It never waits.
+func (s *Storage) IsResealed() bool { return s.resealer.isResealed() }
 
-// Low reports whether the disk is nearly full, also while it is stalled. It never waits.
-func (s *Storage) Low() bool { return s.survey.Healthy() != nil }
+// IsLowOnSpace reports whether the disk is nearly full, also while it is stalled. It never waits.
+func (s *Storage) IsLowOnSpace() bool { return s.space.Healthy() != nil }
 
-// Beyond returns a position after everything that was ever written here: the index after the last entry and the newest
+// NextIndexAndTerm returns a position after everything that was ever written here: the index after the last entry and the newest
 // snapshot, and a term in which nobody has voted. In an empty directory both are 1.
-func (s *Storage) Beyond() (index, term uint64, err error) {
+func (s *Storage) NextIndexAndTerm() (index, term uint64, err error) {
 	snapshots, err := s.Snapshots.List()
 	if err != nil {
 		return 0, 0, err
@@ -231,7 +231,7 @@ func (s *Storage) Beyond() (index, term uint64, err error) {
 
 // LogBytes returns the sealed bytes that were appended to the log since start or since the newest snapshot was begun,
 // whichever is later. Entries that a snapshot covers do not count, even while raft keeps them for slow followers.
-func (s *Storage) LogBytes() int64 { return s.tally.since() }
+func (s *Storage) LogBytes() int64 { return s.tally.sinceSnapshot() }
 
 // Collectors returns the metrics of this storage, for registration.
-func (s *Storage) Collectors() []prometheus.Collector { return s.metrics.all() }
+func (s *Storage) Collectors() []prometheus.Collector { return s.metrics.collectors() }

@@ -26,48 +26,48 @@ import (
 // marker stands for a person's data: it must not be found in any file.
 const marker = "maria.rossi@example.com"
 
-var ourID = seal.Identity{Region: "eu", Cluster: "6f1c2a9e-5b52-4c1e-9f0e-3a1d2c4b5a69", Node: "eu-1"}
+var testIdentity = seal.Identity{Region: "eu", Cluster: "6f1c2a9e-5b52-4c1e-9f0e-3a1d2c4b5a69", Node: "eu-1"}
 
-// workbench opens storage again and again in one directory, the way a node does over its life.
-type workbench struct {
-	dir     string
-	ring    *seal.Keyring
-	id      seal.Identity
-	set     Settings
-	stall   time.Duration
-	onStall func(string, time.Duration)
-	restore func(io.Reader) error
-	reseal  bool
-	failed  []string // calls that were told to OnFailure
-	log     *logLines
+// fixture opens storage again and again in one directory, the way a node does over its life.
+type fixture struct {
+	dir      string
+	ring     *seal.Keyring
+	id       seal.Identity
+	settings Settings
+	stall    time.Duration
+	onStall  func(string, time.Duration)
+	restore  func(io.Reader) error
+	reseal   bool
+	failed   []string // calls that were told to OnFailure
+	log      *logBuffer
 }
 
-func newWorkbench(t *testing.T) *workbench {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	set := DefaultSettings()
-	set.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 40, 1 << 41, nil } // whatever this disk has
-	return &workbench{
-		dir:     t.TempDir(),
-		ring:    seal.GenerateKeyring(),
-		id:      ourID,
-		set:     set,
-		stall:   time.Minute,
-		onStall: func(op string, d time.Duration) { t.Errorf("%s stalled for %s", op, d) },
-		log:     new(logLines),
+	settings := DefaultSettings()
+	settings.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 40, 1 << 41, nil } // whatever this disk has
+	return &fixture{
+		dir:      t.TempDir(),
+		ring:     seal.GenerateKeyring(),
+		id:       testIdentity,
+		settings: settings,
+		stall:    time.Minute,
+		onStall:  func(op string, d time.Duration) { t.Errorf("%s stalled for %s", op, d) },
+		log:      new(logBuffer),
 	}
 }
 
-func (b *workbench) tryOpen() (*Storage, error) {
+func (b *fixture) tryOpen() (*Storage, error) {
 	return Open(Config{
 		Reseal: b.reseal,
 		Dir:    b.dir, Keyring: b.ring, Identity: b.id, OnStall: b.onStall, Stall: b.stall, Restore: b.restore,
 		OnFailure: func(op string, _ error) { b.failed = append(b.failed, op) },
-		Logger:    slog.New(slog.NewTextHandler(b.log, nil)), Settings: b.set,
+		Logger:    slog.New(slog.NewTextHandler(b.log, nil)), Settings: b.settings,
 	})
 }
 
 // open opens storage that the test closes at its end, or earlier with close.
-func (b *workbench) open(t *testing.T) *Storage {
+func (b *fixture) open(t *testing.T) *Storage {
 	t.Helper()
 	s, err := b.tryOpen()
 	if err != nil {
@@ -84,26 +84,26 @@ func closeStorage(t *testing.T, s *Storage) {
 	}
 }
 
-// logLines keeps what was logged.
-type logLines struct {
+// logBuffer keeps what was logged.
+type logBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
 }
 
-func (l *logLines) Write(p []byte) (int, error) {
+func (l *logBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.buf.Write(p)
 }
 
-func (l *logLines) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.buf.String()
 }
 
-// logEntries makes log entries first..last of a term that carry the marker.
-func logEntries(first, last, term uint64) []*raft.Log {
+// newLogEntries makes log entries first..last of a term that carry the marker.
+func newLogEntries(first, last, term uint64) []*raft.Log {
 	var logs []*raft.Log
 	for i := first; i <= last; i++ {
 		logs = append(logs, &raft.Log{
@@ -139,7 +139,7 @@ func takeSnapshot(t *testing.T, s raft.SnapshotStore, index, term uint64, conten
 	return sink.ID()
 }
 
-func wantErrorSaying(t *testing.T, err error, parts ...string) {
+func assertErrorContains(t *testing.T, err error, parts ...string) {
 	t.Helper()
 	if err == nil {
 		t.Fatalf("no error, want one with %q", parts)
@@ -173,8 +173,8 @@ func metricValue(t *testing.T, metric prometheus.Metric) float64 {
 	return read.GetCounter().GetValue() + read.GetGauge().GetValue()
 }
 
-// wantNoMarker fails if the marker is found in any file under dir.
-func wantNoMarker(t *testing.T, dir string) {
+// assertNoPlaintext fails if the marker is found in any file under dir.
+func assertNoPlaintext(t *testing.T, dir string) {
 	t.Helper()
 	files := 0
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -193,17 +193,17 @@ func wantNoMarker(t *testing.T, dir string) {
 	}
 }
 
-func TestStorageKeepsNoClearText(t *testing.T) {
-	bench := newWorkbench(t)
+func TestStorage_writesNoPlaintext(t *testing.T) {
+	bench := newFixture(t)
 	if _, _, err := LoadNodeFile(bench.dir, bench.id); err != nil {
 		t.Fatal(err)
 	}
 	s := bench.open(t)
-	logs := logEntries(1, 200, 1)
+	logs := newLogEntries(1, 200, 1)
 	logs[7].Extensions = []byte(marker)
 	storeEntries(t, s.Logs, logs)
 	takeSnapshot(t, s.Snapshots, 100, 1, bytes.Repeat([]byte(marker), 10_000))
-	view := backupView(t, ourID, 1000)
+	view := newBackupView(t, testIdentity, 1000)
 	backup, err := os.Create(filepath.Join(bench.dir, "backup"))
 	if err != nil {
 		t.Fatal(err)
@@ -211,15 +211,15 @@ func TestStorageKeepsNoClearText(t *testing.T) {
 	if err := errors.Join(WriteBackup(backup, view, bench.ring, bench.id), backup.Close()); err != nil {
 		t.Fatal(err)
 	}
-	wantNoMarker(t, bench.dir) // while the files are open
+	assertNoPlaintext(t, bench.dir) // while the files are open
 	closeStorage(t, s)
-	wantNoMarker(t, bench.dir)
+	assertNoPlaintext(t, bench.dir)
 }
 
-func TestStorageAcrossRestarts(t *testing.T) {
-	bench := newWorkbench(t)
+func TestStorage_persistsAcrossRestarts(t *testing.T) {
+	bench := newFixture(t)
 	s := bench.open(t)
-	storeEntries(t, s.Logs, logEntries(1, 30, 3))
+	storeEntries(t, s.Logs, newLogEntries(1, 30, 3))
 	if err := s.Stable.SetUint64([]byte("CurrentTerm"), 3); err != nil {
 		t.Fatal(err)
 	}
@@ -237,7 +237,7 @@ func TestStorageAcrossRestarts(t *testing.T) {
 	if last != 30 || err != nil {
 		t.Errorf("last index %d, %v", last, err)
 	}
-	for _, want := range logEntries(1, 30, 3) {
+	for _, want := range newLogEntries(1, 30, 3) {
 		var got raft.Log
 		if err := s.Logs.GetLog(want.Index, &got); err != nil {
 			t.Fatal(err)
@@ -265,18 +265,18 @@ func TestStorageAcrossRestarts(t *testing.T) {
 }
 
 // With the settings of a real node, on the real disk.
-func TestStorageDefaults(t *testing.T) {
+func TestStorage_worksWithDefaultSettings(t *testing.T) {
 	onStall := func(op string, d time.Duration) { t.Errorf("%s stalled for %s", op, d) }
 	s, err := Open(Config{
-		Dir: t.TempDir(), Keyring: seal.GenerateKeyring(), Identity: ourID, OnStall: onStall, Stall: time.Minute,
+		Dir: t.TempDir(), Keyring: seal.GenerateKeyring(), Identity: testIdentity, OnStall: onStall, Stall: time.Minute,
 		Logger: slog.New(slog.DiscardHandler), Settings: DefaultSettings(),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer closeStorage(t, s)
-	storeEntries(t, s.Logs, logEntries(1, 1, 1))
-	if err := s.Logs.StoreLog(logEntries(2, 2, 1)[0]); err != nil {
+	storeEntries(t, s.Logs, newLogEntries(1, 1, 1))
+	if err := s.Logs.StoreLog(newLogEntries(2, 2, 1)[0]); err != nil {
 		t.Error(err)
 	}
 	if last, err := s.Logs.LastIndex(); last != 2 || err != nil {
@@ -284,8 +284,8 @@ func TestStorageDefaults(t *testing.T) {
 	}
 }
 
-func TestStorageFileModes(t *testing.T) {
-	bench := newWorkbench(t)
+func TestStorage_createsPrivateFiles(t *testing.T) {
+	bench := newFixture(t)
 	bench.dir = filepath.Join(bench.dir, "made", "here")
 	if _, _, err := LoadNodeFile(bench.dir, bench.id); err != nil {
 		t.Fatal(err)
@@ -302,8 +302,8 @@ func TestStorageFileModes(t *testing.T) {
 	}
 }
 
-func TestStorageInUse(t *testing.T) {
-	bench := newWorkbench(t)
+func TestOpen_failsIfDirectoryIsLocked(t *testing.T) {
+	bench := newFixture(t)
 	s := bench.open(t)
 	defer closeStorage(t, s)
 	sink, err := s.Snapshots.Create(1, 5, 1, raft.Configuration{}, 1, nil)
@@ -312,25 +312,25 @@ func TestStorageInUse(t *testing.T) {
 	}
 	defer sink.Cancel() //nolint:errcheck // only to free it
 	second := *bench
-	second.set.lockTimeout = 50 * time.Millisecond
+	second.settings.lockTimeout = 50 * time.Millisecond
 	_, err = second.tryOpen()
-	wantErrorSaying(t, err, bench.dir, "in use by another process", "is this node already running?")
+	assertErrorContains(t, err, bench.dir, "in use by another process", "is this node already running?")
 	if strings.Contains(bench.log.String(), "removed") {
 		t.Error("the second process removed what the first is writing")
 	}
 }
 
 // A tool may hold raft.db alone.
-func TestStorageLogInUse(t *testing.T) {
-	bench := newWorkbench(t)
+func TestOpen_failsIfLogFileIsLocked(t *testing.T) {
+	bench := newFixture(t)
 	closeStorage(t, bench.open(t))
 	tool, err := bbolt.Open(filepath.Join(bench.dir, boltFile), 0o600, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	bench.set.lockTimeout = 50 * time.Millisecond
+	bench.settings.lockTimeout = 50 * time.Millisecond
 	_, err = bench.tryOpen()
-	wantErrorSaying(t, err, boltFile, "in use by another process")
+	assertErrorContains(t, err, boltFile, "in use by another process")
 	if err := tool.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -338,8 +338,8 @@ func TestStorageLogInUse(t *testing.T) {
 }
 
 // The previous process may need a moment to end.
-func TestStorageWaitsForItsPredecessor(t *testing.T) {
-	bench := newWorkbench(t)
+func TestOpen_waitsForDirectoryLock(t *testing.T) {
+	bench := newFixture(t)
 	first := bench.open(t)
 	opened := make(chan error)
 	go func() {
@@ -355,10 +355,10 @@ func TestStorageWaitsForItsPredecessor(t *testing.T) {
 	}
 }
 
-func TestStorageLogBytes(t *testing.T) {
-	s := newWorkbench(t).open(t)
+func TestLogBytes_countsBytesSinceSnapshot(t *testing.T) {
+	s := newFixture(t).open(t)
 	defer closeStorage(t, s)
-	logs := logEntries(1, 10, 1)
+	logs := newLogEntries(1, 10, 1)
 	want := int64(0)
 	for _, log := range logs {
 		want += int64(len(log.Data) + seal.Overhead)
@@ -372,7 +372,7 @@ func TestStorageLogBytes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	late := logEntries(11, 11, 1)
+	late := newLogEntries(11, 11, 1)
 	storeEntries(t, s.Logs, late)
 	if _, err := io.WriteString(sink, "state"); err != nil {
 		t.Fatal(err)
@@ -388,13 +388,13 @@ func TestStorageLogBytes(t *testing.T) {
 	}
 }
 
-func TestStorageMetrics(t *testing.T) {
-	bench := newWorkbench(t)
+func TestStorage_exportsMetrics(t *testing.T) {
+	bench := newFixture(t)
 	s := bench.open(t)
 	defer closeStorage(t, s)
-	storeEntries(t, s.Logs, logEntries(1, 10, 1))
+	storeEntries(t, s.Logs, newLogEntries(1, 10, 1))
 	takeSnapshot(t, s.Snapshots, 10, 1, make([]byte, 12_345))
-	s.survey.measure()
+	s.space.measure()
 	if got := metricValue(t, s.metrics.appendBytes); got != float64(s.tally.appended.Load()) {
 		t.Errorf("append_bytes_total %v", got)
 	}

@@ -11,9 +11,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// Unused reports whether dir belongs to a stopped node of the cluster that has neither a snapshot nor a log entry. It only reads, and
+// IsUnused reports whether dir belongs to a stopped node of the cluster that has neither a snapshot nor a log entry. It only reads, and
 // reports false if it cannot tell.
-func Unused(dir string, id seal.Identity) bool {
+func IsUnused(dir string, id seal.Identity) bool {
 	if _, err := ReadNodeFile(dir, id); err != nil {
 		return false
 	}

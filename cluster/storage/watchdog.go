@@ -45,13 +45,13 @@ type watchdog struct {
 
 type diskCall struct {
 	op     string
-	began  time.Time
+	start  time.Time
 	warned bool
 }
 
 type slowCall struct {
 	op    string
-	began time.Time
+	start time.Time
 }
 
 func startWatchdog(config Config, metrics *metrics) *watchdog {
@@ -81,12 +81,12 @@ func (w *watchdog) Healthy() error {
 	if call == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: %s has been running for %s", ErrStalled, call.op, time.Since(call.began).Round(time.Millisecond))
+	return fmt.Errorf("%w: %s has been running for %s", ErrStalled, call.op, time.Since(call.start).Round(time.Millisecond))
 }
 
 // begin notes that a call starts; the answer is for end.
 func (w *watchdog) begin(op string) uint64 {
-	call := &diskCall{op: op, began: time.Now()}
+	call := &diskCall{op: op, start: time.Now()}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.next++
@@ -103,8 +103,8 @@ func (w *watchdog) end(id uint64) {
 func (w *watchdog) run() {
 	ticker := time.NewTicker(w.tick)
 	defer ticker.Stop()
-	seen := time.Now()
-	told := false
+	lastTick := time.Now()
+	reported := false
 	for {
 		select {
 		case <-w.stop:
@@ -112,40 +112,40 @@ func (w *watchdog) run() {
 		case <-ticker.C:
 		}
 		now := time.Now()
-		if pause := now.Sub(seen) - w.tick; pause > w.slow {
-			w.excuse(pause)
+		if pause := now.Sub(lastTick) - w.tick; pause > w.slow {
+			w.discountPause(pause)
 		}
-		seen = now
-		op, d := w.look(now)
-		if d <= w.stall || told {
+		lastTick = now
+		op, d := w.checkCalls(now)
+		if d <= w.stall || reported {
 			continue
 		}
-		told = true
+		reported = true
 		w.metrics.stalls.Inc()
 		w.logger.Error("the disk hangs", "op", op, "running", d)
 		w.onStall(op, d)
 	}
 }
 
-// excuse leaves a pause of the whole process out of how long the running calls took: the disk had no part in it.
-func (w *watchdog) excuse(pause time.Duration) {
+// discountPause leaves a pause of the whole process out of how long the running calls took: the disk had no part in it.
+func (w *watchdog) discountPause(pause time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, call := range w.calls {
-		call.began = call.began.Add(pause)
+		call.start = call.start.Add(pause)
 	}
 }
 
-// look warns of calls that became slow and returns the longest running one.
-func (w *watchdog) look(now time.Time) (op string, d time.Duration) {
+// checkCalls warns of calls that became slow and returns the longest running one.
+func (w *watchdog) checkCalls(now time.Time) (op string, d time.Duration) {
 	w.mu.Lock()
 	var oldest *diskCall
 	var warn []diskCall
 	for _, call := range w.calls {
-		if oldest == nil || call.began.Before(oldest.began) {
+		if oldest == nil || call.start.Before(oldest.start) {
 			oldest = call
 		}
-		if !call.warned && now.Sub(call.began) > w.slow {
+		if !call.warned && now.Sub(call.start) > w.slow {
 			call.warned = true
 			warn = append(warn, *call)
 		}
@@ -153,15 +153,15 @@ func (w *watchdog) look(now time.Time) (op string, d time.Duration) {
 	w.mu.Unlock()
 	for _, call := range warn {
 		w.metrics.slowCalls.WithLabelValues(call.op).Inc()
-		w.logger.Warn("a call to the disk is slow", "op", call.op, "running", now.Sub(call.began))
+		w.logger.Warn("a call to the disk is slow", "op", call.op, "running", now.Sub(call.start))
 	}
 	if oldest == nil {
 		w.slowest.Store(nil)
 		return "", 0
 	}
-	d = now.Sub(oldest.began)
+	d = now.Sub(oldest.start)
 	if d > w.slow {
-		w.slowest.Store(&slowCall{op: oldest.op, began: oldest.began})
+		w.slowest.Store(&slowCall{op: oldest.op, start: oldest.start})
 	} else {
 		w.slowest.Store(nil)
 	}

@@ -12,14 +12,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// heldDisk hangs the named call until released.
-type heldDisk struct {
+// hangingDisk hangs the named call until released.
+type hangingDisk struct {
 	op      string
 	release chan struct{}
 	fail    error
 }
 
-func (h *heldDisk) Call(op string, call func() error) error {
+func (h *hangingDisk) Call(op string, call func() error) error {
 	if op != h.op {
 		return call()
 	}
@@ -30,15 +30,15 @@ func (h *heldDisk) Call(op string, call func() error) error {
 	return call()
 }
 
-// watchedBench has a watchdog that counts in milliseconds.
-func watchedBench(t *testing.T, disk Faults) (*workbench, chan string) {
+// newWatchdogFixture has a watchdog that counts in milliseconds.
+func newWatchdogFixture(t *testing.T, disk Faults) (*fixture, chan string) {
 	t.Helper()
-	bench := newWorkbench(t)
+	bench := newFixture(t)
 	stalls := make(chan string, 10)
-	bench.set.slow = 20 * time.Millisecond
-	bench.set.tick = 2 * time.Millisecond
+	bench.settings.slow = 20 * time.Millisecond
+	bench.settings.tick = 2 * time.Millisecond
 	bench.stall = 100 * time.Millisecond
-	bench.set.Faults = disk
+	bench.settings.Faults = disk
 	bench.onStall = func(op string, d time.Duration) {
 		if d <= bench.stall {
 			t.Errorf("alarm after %s", d)
@@ -48,9 +48,9 @@ func watchedBench(t *testing.T, disk Faults) (*workbench, chan string) {
 	return bench, stalls
 }
 
-func TestWatchdogHang(t *testing.T) {
+func TestWatchdog_detectsHangingCalls(t *testing.T) {
 	calls := map[string]func(s *Storage) error{
-		OpStoreLogs:   func(s *Storage) error { return s.Logs.StoreLog(logEntries(1, 1, 1)[0]) },
+		OpStoreLogs:   func(s *Storage) error { return s.Logs.StoreLog(newLogEntries(1, 1, 1)[0]) },
 		OpGetLog:      func(s *Storage) error { return s.Logs.GetLog(99, new(raft.Log)) },
 		OpDeleteRange: func(s *Storage) error { return s.Logs.DeleteRange(1, 1) },
 		OpBounds:      func(s *Storage) error { _, err := s.Logs.LastIndex(); return err },
@@ -62,8 +62,8 @@ func TestWatchdogHang(t *testing.T) {
 	}
 	for op, call := range calls {
 		t.Run(op, func(t *testing.T) {
-			disk := &heldDisk{op: op, release: make(chan struct{}), fail: errors.New("released")}
-			bench, stalls := watchedBench(t, disk)
+			disk := &hangingDisk{op: op, release: make(chan struct{}), fail: errors.New("released")}
+			bench, stalls := newWatchdogFixture(t, disk)
 			s := bench.open(t)
 			defer closeStorage(t, s)
 			if err := s.Healthy(); err != nil {
@@ -72,7 +72,7 @@ func TestWatchdogHang(t *testing.T) {
 			done := make(chan error)
 			go func() { done <- call(s) }()
 			pollUntil(t, "unhealthy storage", func() bool { return errors.Is(s.Healthy(), ErrStalled) })
-			wantErrorSaying(t, s.Healthy(), "storage_stalled", op)
+			assertErrorContains(t, s.Healthy(), "storage_stalled", op)
 			if got := <-stalls; got != op {
 				t.Errorf("alarm for %s", got)
 			}
@@ -82,7 +82,7 @@ func TestWatchdogHang(t *testing.T) {
 			default:
 			}
 			disk.release <- struct{}{}
-			wantErrorSaying(t, <-done, disk.fail.Error()) // the cache does not wrap
+			assertErrorContains(t, <-done, disk.fail.Error()) // the cache does not wrap
 			pollUntil(t, "healthy storage", func() bool { return s.Healthy() == nil })
 			if got := metricValue(t, s.metrics.slowCalls.WithLabelValues(op)); got != 1 {
 				t.Errorf("%v slow calls counted", got)
@@ -97,20 +97,20 @@ func TestWatchdogHang(t *testing.T) {
 	}
 }
 
-func TestWatchdogTellsOnce(t *testing.T) {
-	disk := &heldDisk{op: OpStoreLogs, release: make(chan struct{})}
-	bench, stalls := watchedBench(t, disk)
+func TestWatchdog_reportsStallOnlyOnce(t *testing.T) {
+	disk := &hangingDisk{op: OpStoreLogs, release: make(chan struct{})}
+	bench, stalls := newWatchdogFixture(t, disk)
 	s := bench.open(t)
 	defer closeStorage(t, s)
 	for range 2 {
 		done := make(chan error)
-		go func() { done <- s.Logs.StoreLog(logEntries(1, 1, 1)[0]) }()
+		go func() { done <- s.Logs.StoreLog(newLogEntries(1, 1, 1)[0]) }()
 		before := metricValue(t, s.metrics.slowCalls.WithLabelValues(OpStoreLogs))
 		pollUntil(t, "a slow call", func() bool {
 			return metricValue(t, s.metrics.slowCalls.WithLabelValues(OpStoreLogs)) > before
 		})
-		began := time.Now()
-		pollUntil(t, "time for an alarm", func() bool { return time.Since(began) > 2*bench.stall })
+		start := time.Now()
+		pollUntil(t, "time for an alarm", func() bool { return time.Since(start) > 2*bench.stall })
 		disk.release <- struct{}{}
 		if err := <-done; err != nil {
 			t.Fatal(err)
@@ -122,14 +122,14 @@ func TestWatchdogTellsOnce(t *testing.T) {
 }
 
 // A call that is slow, but ends before the limit, raises no alarm.
-func TestWatchdogSlowCall(t *testing.T) {
-	disk := &heldDisk{op: OpStoreLogs, release: make(chan struct{})}
-	bench, stalls := watchedBench(t, disk)
+func TestWatchdog_doesNotReportSlowCallAsStall(t *testing.T) {
+	disk := &hangingDisk{op: OpStoreLogs, release: make(chan struct{})}
+	bench, stalls := newWatchdogFixture(t, disk)
 	bench.stall = time.Hour
 	s := bench.open(t)
 	defer closeStorage(t, s)
 	done := make(chan error)
-	go func() { done <- s.Logs.StoreLog(logEntries(1, 1, 1)[0]) }()
+	go func() { done <- s.Logs.StoreLog(newLogEntries(1, 1, 1)[0]) }()
 	pollUntil(t, "a slow call", func() bool { return s.Healthy() != nil })
 	disk.release <- struct{}{}
 	if err := <-done; err != nil {
@@ -143,43 +143,43 @@ func TestWatchdogSlowCall(t *testing.T) {
 
 // What the fault answers reaches raft, and a failed write is not in the cache.
 // A node that was frozen for longer than a disk may hang goes on: its disk did not hang.
-func TestWatchdogPause(t *testing.T) {
+func TestWatchdog_ignoresProcessPause(t *testing.T) {
 	w := &watchdog{
 		slow: time.Second, stall: 10 * time.Second, calls: map[uint64]*diskCall{}, metrics: newMetrics(), logger: slog.New(slog.DiscardHandler),
 	}
 	id := w.begin(OpStoreLogs)
-	woke := time.Now().Add(12 * time.Second)
-	w.excuse(12*time.Second - time.Millisecond)
-	if op, d := w.look(woke); op != OpStoreLogs || d > w.slow {
+	resumed := time.Now().Add(12 * time.Second)
+	w.discountPause(12*time.Second - time.Millisecond)
+	if op, d := w.checkCalls(resumed); op != OpStoreLogs || d > w.slow {
 		t.Errorf("%s has been running for %s", op, d)
 	}
-	if _, d := w.look(woke.Add(11 * time.Second)); d <= w.stall {
+	if _, d := w.checkCalls(resumed.Add(11 * time.Second)); d <= w.stall {
 		t.Errorf("a disk that hangs after a pause is seen after %s only", d)
 	}
 	w.end(id)
 }
 
-func TestWatchdogFault(t *testing.T) {
-	disk := &heldDisk{op: OpStoreLogs, release: make(chan struct{}), fail: errors.New("input/output error")}
+func TestStorage_doesNotCacheFailedWrite(t *testing.T) {
+	disk := &hangingDisk{op: OpStoreLogs, release: make(chan struct{}), fail: errors.New("input/output error")}
 	close(disk.release)
-	bench, _ := watchedBench(t, disk)
+	bench, _ := newWatchdogFixture(t, disk)
 	s := bench.open(t)
 	defer closeStorage(t, s)
-	wantErrorSaying(t, s.Logs.StoreLog(logEntries(1, 1, 1)[0]), "input/output error")
+	assertErrorContains(t, s.Logs.StoreLog(newLogEntries(1, 1, 1)[0]), "input/output error")
 	if err := s.Logs.GetLog(1, new(raft.Log)); !errors.Is(err, raft.ErrLogNotFound) {
 		t.Errorf("answered %v", err)
 	}
 }
 
-func TestStorageLow(t *testing.T) {
+func TestHealthy_reportsLowSpace(t *testing.T) {
 	const gib = 1 << 30
-	bench := newWorkbench(t)
-	bench.set.Survey = time.Millisecond
+	bench := newFixture(t)
+	bench.settings.SpaceCheckInterval = time.Millisecond
 	var free, total atomic.Uint64
 	var broken atomic.Bool
 	free.Store(50 * gib)
 	total.Store(100 * gib)
-	bench.set.DiskSpace = func(dir string) (uint64, uint64, error) {
+	bench.settings.DiskSpace = func(dir string) (uint64, uint64, error) {
 		if dir != bench.dir {
 			t.Errorf("measured %s", dir)
 		}
@@ -207,33 +207,33 @@ func TestStorageLow(t *testing.T) {
 		total.Store(step.total)
 		free.Store(step.free)
 		pollUntil(t, "a survey that finds what is free", func() bool {
-			return errors.Is(s.Healthy(), ErrLow) == step.low
+			return errors.Is(s.Healthy(), ErrLowSpace) == step.low
 		})
 	}
 	free.Store(0)
 	pollUntil(t, "low storage", func() bool { return s.Healthy() != nil })
-	wantErrorSaying(t, s.Healthy(), "storage_low", bench.dir, "make room")
+	assertErrorContains(t, s.Healthy(), "storage_low", bench.dir, "make room")
 	broken.Store(true)
 	pollUntil(t, "a failing survey", func() bool { return strings.Contains(bench.log.String(), "cannot measure the disk") })
-	if !errors.Is(s.Healthy(), ErrLow) {
+	if !errors.Is(s.Healthy(), ErrLowSpace) {
 		t.Error("a survey that fails made the storage healthy")
 	}
 }
 
 // The real measure, with limits that no disk and every disk meets.
-func TestStorageLowOnThisDisk(t *testing.T) {
-	bench := newWorkbench(t)
-	bench.set.DiskSpace = diskSpace
-	bench.set.minFreePercent = 100
-	bench.set.minFree = 1 << 62
+func TestHealthy_measuresRealDisk(t *testing.T) {
+	bench := newFixture(t)
+	bench.settings.DiskSpace = diskSpace
+	bench.settings.minFreePercent = 100
+	bench.settings.minFree = 1 << 62
 	s := bench.open(t)
 	defer closeStorage(t, s)
-	if err := s.Healthy(); !errors.Is(err, ErrLow) {
+	if err := s.Healthy(); !errors.Is(err, ErrLowSpace) {
 		t.Errorf("answered %v", err)
 	}
-	bench = newWorkbench(t)
-	bench.set.DiskSpace = diskSpace
-	bench.set.minFree = 0
+	bench = newFixture(t)
+	bench.settings.DiskSpace = diskSpace
+	bench.settings.minFree = 0
 	s = bench.open(t)
 	defer closeStorage(t, s)
 	if err := s.Healthy(); err != nil {

@@ -18,8 +18,8 @@ type watchedStore struct {
 
 	// writing is full while the disk is written, and then while the node ends because of it. It is not a mutex, because a
 	// goroutine that waits for a mutex stops the fake clock of the simulation.
-	writing chan struct{}
-	cut     bool // the log's last change was a deletion; guarded by writing
+	writing     chan struct{}
+	afterDelete bool // the log's last change was a deletion; guarded by writing
 }
 
 func newWatchedStore(logs raft.LogStore, stable raft.StableStore, watchdog *watchdog, config Config) *watchedStore {
@@ -29,8 +29,8 @@ func newWatchedStore(logs raft.LogStore, stable raft.StableStore, watchdog *watc
 	}
 }
 
-// timed runs one call under the watchdog.
-func (s *watchedStore) timed(op string, call func() error) error {
+// runTimed runs one call under the watchdog.
+func (s *watchedStore) runTimed(op string, call func() error) error {
 	id := s.watchdog.begin(op)
 	defer s.watchdog.end(id)
 	if s.faults != nil {
@@ -46,44 +46,44 @@ func (s *watchedStore) timed(op string, call func() error) error {
 func (s *watchedStore) write(op string, call func() error) error {
 	s.writing <- struct{}{}
 	defer func() { <-s.writing }()
-	err := s.timed(op, call)
-	if err != nil && !s.harmless(op, err) {
+	err := s.runTimed(op, call)
+	if err != nil && !s.isRecoverable(op, err) {
 		s.onFailure(op, err)
 	}
 	if err == nil && op != OpSet {
-		s.cut = op == OpDeleteRange
+		s.afterDelete = op == OpDeleteRange
 	}
 	return err
 }
 
-// harmless reports whether raft may hear of an error and go on: the disk is full, and nothing was written. That does not hold
+// isRecoverable reports whether raft may hear of an error and go on: the disk is full, and nothing was written. That does not hold
 // for terms and votes, over which raft panics, nor for entries in the place of deleted ones, which raft still counts then.
-func (s *watchedStore) harmless(op string, err error) bool {
-	return full(err) && (op == OpDeleteRange || op == OpStoreLogs && !s.cut)
+func (s *watchedStore) isRecoverable(op string, err error) bool {
+	return isDiskFull(err) && (op == OpDeleteRange || op == OpStoreLogs && !s.afterDelete)
 }
 
-// full reports whether a write was refused for want of room. bbolt writes what is new before the page that makes it count,
+// isDiskFull reports whether a write was refused for want of room. bbolt writes what is new before the page that makes it count,
 // so nothing counts then. A sync that fails for want of room proves nothing; its error names no file.
-func full(err error) bool {
-	refused, ok := errors.AsType[*fs.PathError](err)
-	return ok && refused.Op == "write" && (errors.Is(refused, syscall.ENOSPC) || errors.Is(refused, syscall.EDQUOT))
+func isDiskFull(err error) bool {
+	pathErr, ok := errors.AsType[*fs.PathError](err)
+	return ok && pathErr.Op == "write" && (errors.Is(pathErr, syscall.ENOSPC) || errors.Is(pathErr, syscall.EDQUOT))
 }
 
 // FirstIndex implements raft.LogStore.
 func (s *watchedStore) FirstIndex() (index uint64, err error) {
-	err = s.timed(OpBounds, func() error { index, err = s.logs.FirstIndex(); return err })
+	err = s.runTimed(OpBounds, func() error { index, err = s.logs.FirstIndex(); return err })
 	return index, err
 }
 
 // LastIndex implements raft.LogStore.
 func (s *watchedStore) LastIndex() (index uint64, err error) {
-	err = s.timed(OpBounds, func() error { index, err = s.logs.LastIndex(); return err })
+	err = s.runTimed(OpBounds, func() error { index, err = s.logs.LastIndex(); return err })
 	return index, err
 }
 
 // GetLog implements raft.LogStore.
 func (s *watchedStore) GetLog(index uint64, log *raft.Log) error {
-	return s.timed(OpGetLog, func() error { return s.logs.GetLog(index, log) })
+	return s.runTimed(OpGetLog, func() error { return s.logs.GetLog(index, log) })
 }
 
 // StoreLog implements raft.LogStore.
@@ -106,7 +106,7 @@ func (s *watchedStore) Set(key, value []byte) error {
 
 // Get implements raft.StableStore.
 func (s *watchedStore) Get(key []byte) (value []byte, err error) {
-	err = s.timed(OpGet, func() error { value, err = s.stable.Get(key); return err })
+	err = s.runTimed(OpGet, func() error { value, err = s.stable.Get(key); return err })
 	return value, err
 }
 
@@ -117,6 +117,6 @@ func (s *watchedStore) SetUint64(key []byte, value uint64) error {
 
 // GetUint64 implements raft.StableStore.
 func (s *watchedStore) GetUint64(key []byte) (value uint64, err error) {
-	err = s.timed(OpGet, func() error { value, err = s.stable.GetUint64(key); return err })
+	err = s.runTimed(OpGet, func() error { value, err = s.stable.GetUint64(key); return err })
 	return value, err
 }

@@ -20,17 +20,17 @@ func (d failingDisk) Call(op string, call func() error) error {
 }
 
 // raft takes an error for "not written", which nobody knows; so the node ends before raft hears of one.
-func TestWriteFailure_endsTheNode(t *testing.T) {
-	noRoom := &fs.PathError{Op: "write", Path: boltFile, Err: syscall.ENOSPC}
-	store := func(s *Storage) error { return s.Logs.StoreLogs(logEntries(4, 5, 1)) }
+func TestWriteFailure_stopsNode(t *testing.T) {
+	diskFull := &fs.PathError{Op: "write", Path: boltFile, Err: syscall.ENOSPC}
+	store := func(s *Storage) error { return s.Logs.StoreLogs(newLogEntries(4, 5, 1)) }
 	remove := func(s *Storage) error { return s.Logs.DeleteRange(2, 3) }
 	set := func(s *Storage) error { return s.Stable.Set([]byte("LastVoteCand"), []byte("eu-2")) }
 	setNumber := func(s *Storage) error { return s.Stable.SetUint64([]byte("CurrentTerm"), 7) }
 	tests := map[string]struct {
-		op    string
-		err   error
-		calls []func(s *Storage) error
-		ends  bool
+		op       string
+		err      error
+		calls    []func(s *Storage) error
+		wantStop bool
 	}{
 		"entries":                           {OpStoreLogs, syscall.EIO, []func(*Storage) error{store}, true},
 		"deletion":                          {OpDeleteRange, syscall.EIO, []func(*Storage) error{remove}, true},
@@ -38,29 +38,29 @@ func TestWriteFailure_endsTheNode(t *testing.T) {
 		"term":                              {OpSet, syscall.EIO, []func(*Storage) error{setNumber}, true},
 		"read-only disk":                    {OpStoreLogs, &fs.PathError{Op: "write", Err: syscall.EROFS}, []func(*Storage) error{store}, true},
 		"a sync without room":               {OpStoreLogs, syscall.ENOSPC, []func(*Storage) error{store}, true},
-		"full disk, entries":                {OpStoreLogs, noRoom, []func(*Storage) error{store}, false},
-		"full disk, deletion":               {OpDeleteRange, noRoom, []func(*Storage) error{remove}, false},
-		"full disk, term":                   {OpSet, noRoom, []func(*Storage) error{setNumber}, true},
-		"full disk, in place of deleted":    {OpStoreLogs, noRoom, []func(*Storage) error{remove, store}, true},
+		"full disk, entries":                {OpStoreLogs, diskFull, []func(*Storage) error{store}, false},
+		"full disk, deletion":               {OpDeleteRange, diskFull, []func(*Storage) error{remove}, false},
+		"full disk, term":                   {OpSet, diskFull, []func(*Storage) error{setNumber}, true},
+		"full disk, in place of deleted":    {OpStoreLogs, diskFull, []func(*Storage) error{remove, store}, true},
 		"full disk, over quota":             {OpStoreLogs, &fs.PathError{Op: "write", Err: syscall.EDQUOT}, []func(*Storage) error{store}, false},
 		"a read that fails ends no process": {OpGetLog, syscall.EIO, []func(*Storage) error{func(s *Storage) error { return s.Logs.GetLog(2, new(raft.Log)) }}, false},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			bench := newWorkbench(t)
+			bench := newFixture(t)
 			s := bench.open(t)
-			storeEntries(t, s.Logs, logEntries(1, 3, 1))
+			storeEntries(t, s.Logs, newLogEntries(1, 3, 1))
 			closeStorage(t, s)
-			bench.set.Faults = failingDisk{test.op: test.err}
+			bench.settings.Faults = failingDisk{test.op: test.err}
 			s = bench.open(t)
 			defer closeStorage(t, s)
 			var err error
 			for _, call := range test.calls {
 				err = call(s)
 			}
-			wantErrorSaying(t, err, test.err.Error())
+			assertErrorContains(t, err, test.err.Error())
 			var want []string
-			if test.ends {
+			if test.wantStop {
 				want = []string{test.op}
 			}
 			if !slices.Equal(bench.failed, want) {

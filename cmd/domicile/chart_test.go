@@ -15,7 +15,7 @@ import (
 )
 
 // Flux drops symbolic links when it fetches a chart.
-func TestChart_hasCopiesInPlaceOfLinks(t *testing.T) {
+func TestChart_hasNoSymlinks(t *testing.T) {
 	err := fs.WalkDir(os.DirFS("../../deploy/chart"), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type()&fs.ModeSymlink != 0 {
 			t.Errorf("%s is a symbolic link", name)
@@ -26,16 +26,16 @@ func TestChart_hasCopiesInPlaceOfLinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	for file, original := range map[string]string{"rules.yaml": "prometheus/rules.yaml", "dashboard.json": "grafana/domicile.json"} {
-		if deployFile(t, "chart/files/"+file) != deployFile(t, original) {
+		if readDeployFile(t, "chart/files/"+file) != readDeployFile(t, original) {
 			t.Errorf("the chart's %s differs from deploy/%s: run make chart-files", file, original)
 		}
 	}
 }
 
-func TestChart_namesTheReleaseAndTheOldestKubernetes(t *testing.T) {
+func TestChart_declaresAppVersionAndKubeVersion(t *testing.T) {
 	number, _, _ := strings.Cut(release.Version(), "-")
 	for _, want := range []string{"\nappVersion: " + number + "\n", "\nkubeVersion: "} {
-		if !strings.Contains(deployFile(t, "chart/Chart.yaml"), want) {
+		if !strings.Contains(readDeployFile(t, "chart/Chart.yaml"), want) {
 			t.Errorf("Chart.yaml lacks %q", want)
 		}
 	}
@@ -48,9 +48,9 @@ type valuesSchema struct {
 }
 
 // A key that the schema lacks could not be set, and one too many would be accepted and then stop the nodes.
-func TestChart_schemaHasExactlyTheKeysOfTheConfiguration(t *testing.T) {
+func TestChart_schemaMatchesConfigKeys(t *testing.T) {
 	var values valuesSchema
-	if err := json.Unmarshal([]byte(deployFile(t, "chart/values.schema.json")), &values); err != nil {
+	if err := json.Unmarshal([]byte(readDeployFile(t, "chart/values.schema.json")), &values); err != nil {
 		t.Fatal(err)
 	}
 	var compare func(path string, schema valuesSchema, section reflect.Type)

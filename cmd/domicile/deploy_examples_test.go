@@ -11,8 +11,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// lowered returns the identity headers as HTTP/2 spells them.
-func lowered() []string {
+// lowercaseHeaders returns the identity headers as HTTP/2 spells them.
+func lowercaseHeaders() []string {
 	names := apps.Headers()
 	for i, name := range names {
 		names[i] = strings.ToLower(name)
@@ -23,7 +23,7 @@ func lowered() []string {
 // Each identity header is taken from our answer and set over what a client sent; none is forgotten, and none with underscores
 // passes.
 func TestDeployExamples_nginx(t *testing.T) {
-	text := regexp.MustCompile(`(?m)#.*$`).ReplaceAllString(deployFile(t, "examples/nginx.conf"), "")
+	text := regexp.MustCompile(`(?m)#.*$`).ReplaceAllString(readDeployFile(t, "examples/nginx.conf"), "")
 	if strings.Count(text, "{") != strings.Count(text, "}") {
 		t.Error("the braces do not match")
 	}
@@ -33,8 +33,8 @@ func TestDeployExamples_nginx(t *testing.T) {
 		}
 	}
 	variables := make(map[string]string) // from the header that it holds
-	for _, found := range regexp.MustCompile(`auth_request_set\s+(\$\w+)\s+\$upstream_http_(\w+);`).FindAllStringSubmatch(text, -1) {
-		variables[strings.ReplaceAll(found[2], "_", "-")] = found[1]
+	for _, match := range regexp.MustCompile(`auth_request_set\s+(\$\w+)\s+\$upstream_http_(\w+);`).FindAllStringSubmatch(text, -1) {
+		variables[strings.ReplaceAll(match[2], "_", "-")] = match[1]
 	}
 	for _, name := range apps.Headers() {
 		variable := variables[strings.ToLower(name)]
@@ -42,12 +42,12 @@ func TestDeployExamples_nginx(t *testing.T) {
 			t.Errorf("%s is the client's own", name)
 		}
 	}
-	for _, wanted := range []string{
+	for _, want := range []string{
 		"underscores_in_headers off;", "auth_request /_verify;", "internal;", "http://domicile" + apps.PathVerify + ";",
 		"return 303 " + apps.PathStart + "?rd=$request_uri;", "error_page 401 = @signin;", "return 503;",
 	} {
-		if !strings.Contains(text, wanted) {
-			t.Errorf("there is no %q", wanted)
+		if !strings.Contains(text, want) {
+			t.Errorf("there is no %q", want)
 		}
 	}
 }
@@ -147,7 +147,7 @@ func TestDeployExamples_envoy(t *testing.T) {
 			} `yaml:"listeners"`
 		} `yaml:"static_resources"`
 	}
-	if err := yaml.Unmarshal([]byte(deployFile(t, "examples/envoy.yaml")), &file); err != nil {
+	if err := yaml.Unmarshal([]byte(readDeployFile(t, "examples/envoy.yaml")), &file); err != nil {
 		t.Fatal(err)
 	}
 	manager := file.Resources.Listeners[0].Chains[0].Filters[0].Config
@@ -166,7 +166,7 @@ func TestDeployExamples_envoy(t *testing.T) {
 	for _, pattern := range authorize.Service.Response.Upstream.Patterns {
 		copied = append(copied, pattern.Exact)
 	}
-	if !slices.Equal(removed, lowered()) || !slices.Equal(copied, lowered()) {
+	if !slices.Equal(removed, lowercaseHeaders()) || !slices.Equal(copied, lowercaseHeaders()) {
 		t.Errorf("removed %v, copied %v", removed, copied)
 	}
 	if authorize.Allow || authorize.Status["code"] != "ServiceUnavailable" || authorize.Service.Prefix != apps.PathVerify {
@@ -176,7 +176,7 @@ func TestDeployExamples_envoy(t *testing.T) {
 
 func decodeExample(t *testing.T, name string, into any) {
 	t.Helper()
-	decoder := yaml.NewDecoder(strings.NewReader(deployFile(t, "examples/"+name)))
+	decoder := yaml.NewDecoder(strings.NewReader(readDeployFile(t, "examples/"+name)))
 	decoder.KnownFields(true)
 	if err := decoder.Decode(into); err != nil {
 		t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-func deployFile(t *testing.T, name string) string {
+func readDeployFile(t *testing.T, name string) string {
 	t.Helper()
 	raw, err := os.ReadFile(filepath.Join("..", "..", "deploy", name))
 	if err != nil {
@@ -19,16 +19,16 @@ func deployFile(t *testing.T, name string) string {
 	return string(raw)
 }
 
-// knows checks that the binary has a command with these flags.
-func knows(t *testing.T, line string) {
+// checkCommandLine checks that the binary has a command with these flags.
+func checkCommandLine(t *testing.T, line string) {
 	t.Helper()
-	words := strings.Fields(line)
-	if len(words) < 2 || filepath.Base(words[0]) != "domicile" {
+	args := strings.Fields(line)
+	if len(args) < 2 || filepath.Base(args[0]) != "domicile" {
 		t.Errorf("%q does not run the binary", line)
 		return
 	}
-	cmd, rest, err := newRootCommand().Find(words[1:])
-	if err != nil || cmd.Name() != words[1] {
+	cmd, rest, err := newRootCommand().Find(args[1:])
+	if err != nil || cmd.Name() != args[1] {
 		t.Errorf("%q: there is no such command (%v)", line, err)
 		return
 	}
@@ -41,7 +41,7 @@ func knows(t *testing.T, line string) {
 func TestDeploy_systemdUnit(t *testing.T) {
 	settings := map[string]string{}
 	section := ""
-	for _, line := range strings.Split(deployFile(t, "domicile.service"), "\n") {
+	for _, line := range strings.Split(readDeployFile(t, "domicile.service"), "\n") {
 		line = strings.TrimSpace(line)
 		switch {
 		case line == "" || strings.HasPrefix(line, "#"):
@@ -55,8 +55,8 @@ func TestDeploy_systemdUnit(t *testing.T) {
 			settings[section+"."+key] = value
 		}
 	}
-	knows(t, settings["Service.ExecStart"])
-	knows(t, settings["Service.ExecStartPre"])
+	checkCommandLine(t, settings["Service.ExecStart"])
+	checkCommandLine(t, settings["Service.ExecStartPre"])
 	for key, want := range map[string]string{
 		"Service.User": "domicile", "Service.TimeoutStopSec": "60", "Service.NoNewPrivileges": "yes",
 		"Service.ProtectSystem": "strict", "Service.StateDirectoryMode": "0700", "Install.WantedBy": "multi-user.target",
@@ -81,7 +81,7 @@ func TestDeploy_compose(t *testing.T) {
 		Networks map[string]any `yaml:"networks"`
 		Volumes  map[string]any `yaml:"volumes"`
 	}
-	if err := yaml.Unmarshal([]byte(deployFile(t, "compose.yaml")), &compose); err != nil {
+	if err := yaml.Unmarshal([]byte(readDeployFile(t, "compose.yaml")), &compose); err != nil {
 		t.Fatal(err)
 	}
 	if len(compose.Services) != 6 || len(compose.Networks) != 2 {
@@ -95,13 +95,13 @@ func TestDeploy_compose(t *testing.T) {
 		if _, err := os.Stat(filepath.Join("..", "..", "deploy", service.Build.Context, service.Build.Dockerfile)); err != nil {
 			t.Error(err)
 		}
-		own := false
+		hasVolume := false
 		for _, volume := range service.Volumes {
 			source, target, _ := strings.Cut(volume, ":")
 			_, declared := compose.Volumes[source]
-			own = own || declared && source == name && target == "/var/lib/domicile"
+			hasVolume = hasVolume || declared && source == name && target == "/var/lib/domicile"
 		}
-		if !own {
+		if !hasVolume {
 			t.Errorf("%s has no volume of its own for its data: %v", name, service.Volumes)
 		}
 	}
@@ -110,24 +110,24 @@ func TestDeploy_compose(t *testing.T) {
 // The container file starts a command that exists.
 func TestDeploy_containerfile(t *testing.T) {
 	var command []string
-	for _, line := range strings.Split(deployFile(t, "Containerfile"), "\n") {
+	for _, line := range strings.Split(readDeployFile(t, "Containerfile"), "\n") {
 		keyword, rest, _ := strings.Cut(line, " ")
 		if keyword != "ENTRYPOINT" && keyword != "CMD" {
 			continue
 		}
-		var words []string
-		if err := yaml.Unmarshal([]byte(rest), &words); err != nil {
+		var args []string
+		if err := yaml.Unmarshal([]byte(rest), &args); err != nil {
 			t.Fatal(err)
 		}
-		command = append(command, words...)
+		command = append(command, args...)
 	}
-	knows(t, strings.Join(command, " "))
+	checkCommandLine(t, strings.Join(command, " "))
 }
 
 // Keys that people put where the manual says enter neither a commit nor an image.
 func TestDeploy_keysAreIgnored(t *testing.T) {
 	for file, wanted := range map[string][]string{"../.gitignore": {"/deploy/etc/", "/pki/"}, "../.dockerignore": {"deploy/etc", "pki", ".git"}} {
-		lines := strings.Split(deployFile(t, file), "\n")
+		lines := strings.Split(readDeployFile(t, file), "\n")
 		for _, line := range wanted {
 			if !slices.Contains(lines, line) {
 				t.Errorf("%s does not have %s", file, line)

@@ -22,7 +22,7 @@ func newDevCommand() *cobra.Command {
 			"directory, a balancer before each region, a demo OpenID provider, a mail sink and a DNS server, all on loopback.\n" +
 			"Prints how to reach them, writes the same to DIR/dev.json, and stays until Ctrl-C. A node that dies stays dead until\n" +
 			"`domicile dev restart NODE`.",
-		Args: cli.Arguments(cobra.NoArgs),
+		Args: cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := o.Validate(); err != nil {
 				return cli.Usagef("%w", err)
@@ -39,11 +39,11 @@ func newDevCommand() *cobra.Command {
 			return dev.Run(cmd.Context(), o)
 		},
 	}
-	out.Flag(cmd)
+	out.AddFlag(cmd)
 	cmd.PersistentFlags().StringVar(&o.Dir, "data", ".dev", "directory of the installation")
 	cmd.Flags().BoolVar(&o.Fresh, "fresh", false, "wipe the directory first")
 	cmd.Flags().IntVar(&o.BasePort, "base-port", 7100, "first of the 300 ports used")
-	for _, action := range []struct{ name, short, said string }{
+	for _, action := range []struct{ name, short, result string }{
 		{"restart", "Start a dead node, or stop and start a running one", "has started"},
 		{"stop", "Stop a node in order", "has stopped"},
 		{"kill", "Kill a node at once (SIGKILL)", "is killed"},
@@ -51,23 +51,23 @@ func newDevCommand() *cobra.Command {
 		{"resume", "Go on with a frozen node (SIGCONT)", "goes on"},
 	} {
 		cmd.AddCommand(&cobra.Command{
-			Use: action.name + " NODE", Short: action.short, Args: cli.Arguments(cobra.ExactArgs(1)),
+			Use: action.name + " NODE", Short: action.short, Args: cli.ValidateArgs(cobra.ExactArgs(1)),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				if err := dev.Control(cmd.Context(), o.Dir, action.name, args[0]); err != nil {
 					return err
 				}
-				return out.Done(cmd.OutOrStdout(), "Node %s %s.", args[0], action.said)
+				return out.PrintResult(cmd.OutOrStdout(), "Node %s %s.", args[0], action.result)
 			},
 		})
 	}
 	cmd.AddCommand(&cobra.Command{
-		Use: "dns NAME TEXT", Short: "Give a name one TXT record in the demo's DNS; an empty text takes it away", Args: cli.Arguments(cobra.ExactArgs(2)),
+		Use: "dns NAME TEXT", Short: "Give a name one TXT record in the demo's DNS; an empty text takes it away", Args: cli.ValidateArgs(cobra.ExactArgs(2)),
 		Example: "domicile dev dns _domicile-challenge.hopper.example domicile-verification=…",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := dev.Publish(cmd.Context(), o.Dir, args[0], args[1]); err != nil {
 				return err
 			}
-			return out.Done(cmd.OutOrStdout(), "%s has the TXT record %q.", args[0], args[1])
+			return out.PrintResult(cmd.OutOrStdout(), "%s has the TXT record %q.", args[0], args[1])
 		},
 	})
 	return cmd

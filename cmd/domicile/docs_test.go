@@ -12,8 +12,8 @@ import (
 	"domicile/scim/simulate"
 )
 
-// guides are the pages of the manual, by path.
-func guides(t *testing.T) map[string]string {
+// readManual are the pages of the manual, by path.
+func readManual(t *testing.T) map[string]string {
 	t.Helper()
 	docs := filepath.Join("..", "..", "docs")
 	paths, err := filepath.Glob(filepath.Join(docs, "*", "*.md"))
@@ -38,18 +38,18 @@ func guides(t *testing.T) map[string]string {
 // Every link of the guides leads to a page, and to a heading of it; every page about an identity provider is in the index.
 func TestDocs_links(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#\s]*)(?:#([^)]*))?\)`)
-	pages := guides(t)
+	pages := readManual(t)
 	var listed []string
 	for path, text := range pages {
-		for _, found := range link.FindAllStringSubmatch(text, -1) {
-			target, anchor := path, found[2]
-			if found[1] != "" {
-				target = filepath.Join(filepath.Dir(path), found[1])
+		for _, match := range link.FindAllStringSubmatch(text, -1) {
+			target, anchor := path, match[2]
+			if match[1] != "" {
+				target = filepath.Join(filepath.Dir(path), match[1])
 			}
 			linked, err := os.ReadFile(target)
 			if err != nil {
 				t.Errorf("%s names a page that is not there: %v", path, err)
-			} else if anchor != "" && !slices.Contains(anchors(string(linked)), anchor) {
+			} else if anchor != "" && !slices.Contains(headingAnchors(string(linked)), anchor) {
 				t.Errorf("%s: %s has no heading #%s", path, target, anchor)
 			}
 			if filepath.Base(path) == "README.md" {
@@ -64,8 +64,8 @@ func TestDocs_links(t *testing.T) {
 	}
 }
 
-// anchors are the headings of a page as links spell them.
-func anchors(page string) []string {
+// headingAnchors are the headings of a page as links spell them.
+func headingAnchors(page string) []string {
 	dropped := regexp.MustCompile(`[^a-z0-9 _-]`)
 	var all []string
 	for line := range strings.Lines(page) {
@@ -78,15 +78,15 @@ func anchors(page string) []string {
 
 // Every command line of the guides is one that the binary knows.
 func TestDocs_commands(t *testing.T) {
-	for path, text := range guides(t) {
+	for path, text := range readManual(t) {
 		text = strings.ReplaceAll(text, "\\\n", "")
 		for line := range strings.Lines(text) {
 			line = strings.TrimSpace(line)
 			if !strings.HasPrefix(line, "domicile ") {
 				continue
 			}
-			words := strings.Fields(line)[1:]
-			cmd, rest, err := newRootCommand().Find(words)
+			args := strings.Fields(line)[1:]
+			cmd, rest, err := newRootCommand().Find(args)
 			if err != nil || !cmd.Runnable() {
 				t.Errorf("%s: there is no command for %q (%v)", path, line, err)
 			} else if err := cmd.ParseFlags(rest); err != nil {
@@ -99,22 +99,22 @@ func TestDocs_commands(t *testing.T) {
 // Every dialect that the guides name is one that the simulator speaks; the index names some for each provider.
 func TestDocs_dialects(t *testing.T) {
 	inText, inIndex := regexp.MustCompile("domicile simulate ([a-z0-9][a-z0-9-]*)"), regexp.MustCompile("`([a-z0-9-]+)`")
-	for path, text := range guides(t) {
+	for path, text := range readManual(t) {
 		named := inText.FindAllStringSubmatch(text, -1)
 		for line := range strings.Lines(text) {
 			if filepath.Base(path) != "README.md" || !strings.HasPrefix(line, "| [") {
 				continue // no row of the index
 			}
 			cells := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), "|")
-			spoken := inIndex.FindAllStringSubmatch(cells[len(cells)-1], -1)
-			if len(spoken) == 0 {
+			dialects := inIndex.FindAllStringSubmatch(cells[len(cells)-1], -1)
+			if len(dialects) == 0 {
 				t.Errorf("%s names no dialect for %s", path, cells[0])
 			}
-			named = append(named, spoken...)
+			named = append(named, dialects...)
 		}
-		for _, found := range named {
-			if _, ok := simulate.Find(found[1]); !ok {
-				t.Errorf("%s names the dialect %q, which the simulator does not speak", path, found[1])
+		for _, match := range named {
+			if _, ok := simulate.FindDialect(match[1]); !ok {
+				t.Errorf("%s names the dialect %q, which the simulator does not speak", path, match[1])
 			}
 		}
 	}
@@ -123,7 +123,7 @@ func TestDocs_dialects(t *testing.T) {
 // Every quirk that the guides name, in the last cell of a table that ends with such a column, is one that there is.
 func TestDocs_quirks(t *testing.T) {
 	name := regexp.MustCompile("`([A-Za-z]+)`")
-	for path, text := range guides(t) {
+	for path, text := range readManual(t) {
 		inTable := false
 		for line := range strings.Lines(text) {
 			line = strings.TrimSpace(line)
@@ -134,9 +134,9 @@ func TestDocs_quirks(t *testing.T) {
 			case strings.TrimSpace(strings.TrimSuffix(last, "|")) == "quirk":
 				inTable = true
 			case inTable:
-				for _, found := range name.FindAllStringSubmatch(last, -1) {
-					if _, ok := schema.QuirkNamed(found[1]); !ok {
-						t.Errorf("%s names the quirk %q, which there is not", path, found[1])
+				for _, match := range name.FindAllStringSubmatch(last, -1) {
+					if _, ok := schema.ParseQuirk(match[1]); !ok {
+						t.Errorf("%s names the quirk %q, which there is not", path, match[1])
 					}
 				}
 			}

@@ -20,11 +20,11 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := cli.Execute(ctx, newRootCommand(), os.Args[1:]); err != nil {
-		fmt.Fprintln(os.Stderr, "domicile:", cli.Complaint(err))
+		fmt.Fprintln(os.Stderr, "domicile:", cli.ErrorMessage(err))
 		os.Exit(cli.ExitCode(err))
 	}
 }
 
 func newRootCommand() *cobra.Command {
-	return cli.New(release.Long(), newServeCommand(), newDevCommand(), newPKICommand())
+	return cli.New(release.LongVersion(), newServeCommand(), newDevCommand(), newPKICommand())
 }

@@ -10,7 +10,7 @@ import (
 	"domicile/cmd/domicile/cli"
 )
 
-func TestUsage(t *testing.T) {
+func TestUsage_reportsInvalidCommandLines(t *testing.T) {
 	dir := t.TempDir()
 	for name, test := range map[string]struct {
 		args []string
@@ -38,7 +38,7 @@ func TestUsage(t *testing.T) {
 }
 
 // Whatever a command answers, a program can have it as JSON.
-func TestOutput_ofEveryCommand(t *testing.T) {
+func TestOutput_everyCommandHasOutputFlag(t *testing.T) {
 	var walk func(*cobra.Command)
 	walk = func(cmd *cobra.Command) {
 		for _, child := range cmd.Commands() {

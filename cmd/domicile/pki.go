@@ -18,9 +18,9 @@ const nodeValidity = 2 * 365 * 24 * time.Hour
 
 func newPKICommand() *cobra.Command {
 	out := new(cli.Output)
-	cmd := cli.Parent("pki", "Make a region's CA, node certificates and keyring",
+	cmd := cli.NewParentCommand("pki", "Make a region's CA, node certificates and keyring",
 		newPKIInitCommand(out), newPKINodeCommand(out), newPKIAuthorityCommand(), newPKIRevokeCommand(out), cli.NewKeyringCommand())
-	out.Flag(cmd)
+	out.AddFlag(cmd)
 	return cmd
 }
 
@@ -31,12 +31,12 @@ func newPKIInitCommand(out *cli.Output) *cobra.Command {
 		Short: "Found a region: its CA (ca.pem, ca.key) and its keyring (keyring.json)",
 		Long: "Founds a region. The CA carries the region and a new cluster id, which every certificate, log entry,\n" +
 			"snapshot and backup of the region repeats. Keep ca.key off the nodes; every node needs ca.pem and keyring.json.",
-		Args: cli.Arguments(cobra.NoArgs),
+		Args: cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := initRegion(dir, region); err != nil {
 				return err
 			}
-			return out.Done(cmd.OutOrStdout(), "region %s: wrote ca.pem, ca.key and keyring.json to %s", region, dir)
+			return out.PrintResult(cmd.OutOrStdout(), "region %s: wrote ca.pem, ca.key and keyring.json to %s", region, dir)
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", ".", "directory to write to")
@@ -52,7 +52,7 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",
 		Short: "Make a node's certificate (NODE.pem, NODE.key), signed by the CA in --dir",
-		Args:  cli.Arguments(cobra.NoArgs),
+		Args:  cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			write := writeNewFile
 			if replace {
@@ -61,12 +61,12 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 			if err := issueNode(dir, node, hosts, write); err != nil {
 				return err
 			}
-			return out.Done(cmd.OutOrStdout(), "node %s: wrote %s.pem and %s.key to %s", node, node, node, dir)
+			return out.PrintResult(cmd.OutOrStdout(), "node %s: wrote %s.pem and %s.key to %s", node, node, node, dir)
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", ".", "directory with ca.pem and ca.key, and to write to")
 	cmd.Flags().StringVar(&node, "node", "", "node name, unique in the region, for example us-1")
-	cli.TextsVar(cmd.Flags(), &hosts, "host", "word", "host name or IP address that the other nodes dial (repeatable)")
+	cli.StringsVar(cmd.Flags(), &hosts, "host", "word", "host name or IP address that the other nodes dial (repeatable)")
 	cmd.Flags().BoolVar(&replace, "replace", false, "replace the node's files; revoke its old certificate first if somebody else may have it")
 	must(cmd.MarkFlagRequired("node"))
 	must(cmd.MarkFlagRequired("host"))

@@ -21,7 +21,7 @@ import (
 
 func newPKIAuthorityCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "rotate-ca", Short: "Replace a region's CA while it runs", Args: cli.Arguments(cobra.NoArgs),
+		Use: "rotate-ca", Short: "Replace a region's CA while it runs", Args: cli.ValidateArgs(cobra.NoArgs),
 		Long: "Adds a new CA of the same cluster to ca.pem, and replaces ca.key. Give ca.pem to every node, and then new certificates\n" +
 			"(pki node --replace). Run it again with --finish --check-nodes to drop the old CA, and distribute ca.pem again.",
 	}
@@ -46,16 +46,16 @@ func newPKIAuthorityCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return nodes.Done(cmd.OutOrStdout(), "%s; give %s to every node", result, file)
+		return nodes.PrintResult(cmd.OutOrStdout(), "%s; give %s to every node", result, file)
 	}
 	return cmd
 }
 
 // dropAuthorities keeps only the newest CA, unless a certificate in dir or on a running node needs an older one.
 func dropAuthorities(cmd *cobra.Command, dir string, authorities *seal.Authorities, nodes *cli.IssuerCheck) (string, error) {
-	before := trusted(dir, authorities)
+	before := listValidCertificates(dir, authorities)
 	dropped := authorities.DropOlder()
-	after := trusted(dir, authorities)
+	after := listValidCertificates(dir, authorities)
 	if old := slices.DeleteFunc(before, func(name string) bool { return slices.Contains(after, name) }); len(old) > 0 {
 		return "", fmt.Errorf("these certificates need the old CA: %s; renew them, or delete those that no node uses", strings.Join(old, ", "))
 	}
@@ -65,13 +65,13 @@ func dropAuthorities(cmd *cobra.Command, dir string, authorities *seal.Authoriti
 	return fmt.Sprint("older CAs dropped: ", dropped), cli.WriteBytes(cmd.Context(), filepath.Join(dir, "ca.pem"), authorities.Encode())
 }
 
-// trusted lists the files in a directory that are valid certificates of nodes.
-func trusted(dir string, authorities *seal.Authorities) (names []string) {
+// listValidCertificates lists the files in a directory that are valid certificates of nodes.
+func listValidCertificates(dir string, authorities *seal.Authorities) (names []string) {
 	files, _ := fs.Glob(os.DirFS(dir), "*.pem")
 	for _, name := range files {
-		text, _ := textfile.Read(filepath.Join(dir, name))
-		if block, _ := pem.Decode(text); block != nil {
-			if certificate, err := x509.ParseCertificate(block.Bytes); err == nil && authorities.Trust(certificate) == nil {
+		data, _ := textfile.Read(filepath.Join(dir, name))
+		if block, _ := pem.Decode(data); block != nil {
+			if certificate, err := x509.ParseCertificate(block.Bytes); err == nil && authorities.CheckTrusted(certificate) == nil {
 				names = append(names, name)
 			}
 		}
@@ -80,8 +80,8 @@ func trusted(dir string, authorities *seal.Authorities) (names []string) {
 }
 
 // addAuthority needs no old key, so it also replaces one that is lost, and can be repeated if it is interrupted.
-func addAuthority(ctx context.Context, dir string, present []byte) (string, error) {
-	certificate, key, err := seal.RenewAuthority(present, time.Now())
+func addAuthority(ctx context.Context, dir string, current []byte) (string, error) {
+	certificate, key, err := seal.RenewAuthority(current, time.Now())
 	if err != nil {
 		return "", err
 	}
@@ -92,12 +92,12 @@ func addAuthority(ctx context.Context, dir string, present []byte) (string, erro
 	if err != nil {
 		return "", err
 	}
-	return "added a CA with id " + added.NewestID(), cli.WriteBytes(ctx, filepath.Join(dir, "ca.pem"), append(certificate, present...))
+	return "added a CA with id " + added.NewestID(), cli.WriteBytes(ctx, filepath.Join(dir, "ca.pem"), append(certificate, current...))
 }
 
 func newPKIRevokeCommand(out *cli.Output) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "revoke CERTIFICATE-FILE", Short: "Revoke a node's certificate in ca.pem", Args: cli.Arguments(cobra.ExactArgs(1)),
+		Use: "revoke CERTIFICATE-FILE", Short: "Revoke a node's certificate in ca.pem", Args: cli.ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile pki revoke pki/us-3.pem --dir pki",
 	}
 	dir := cmd.Flags().String("dir", ".", "directory with ca.pem and ca.key")
@@ -122,7 +122,7 @@ func newPKIRevokeCommand(out *cli.Output) *cobra.Command {
 		if err := cli.WriteBytes(cmd.Context(), file, authorities.Encode()); err != nil {
 			return err
 		}
-		return out.Done(cmd.OutOrStdout(), "revoked this certificate of %s; give %s to every node", node.Node, file)
+		return out.PrintResult(cmd.OutOrStdout(), "revoked this certificate of %s; give %s to every node", node.Node, file)
 	}
 	return cmd
 }

@@ -21,7 +21,7 @@ func newServeCommand() *cobra.Command {
 		Long: "Runs one node of a region from a configuration file (deploy/domicile.yaml is a commented example). SIGTERM\n" +
 			"stops it in order: unready, drain, hand over leadership, exit. SIGHUP has it read certificates, the operator's token and\n" +
 			"the log level again.",
-		Args: cli.Arguments(cobra.NoArgs),
+		Args: cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if check {
 				return checkConfig(cmd, file, &out)
@@ -31,18 +31,18 @@ func newServeCommand() *cobra.Command {
 				if err := node.CheckConfig(ctx, file); err != nil {
 					return err
 				}
-				return out.Done(cmd.OutOrStdout(), "the configuration is good; the files that it names were not checked")
+				return out.PrintResult(cmd.OutOrStdout(), "the configuration is good; the files that it names were not checked")
 			}
 			if withParent {
 				var stop context.CancelFunc
-				ctx, stop = followParent(ctx, cmd.InOrStdin())
+				ctx, stop = cancelOnEOF(ctx, cmd.InOrStdin())
 				defer stop()
 			}
 			return node.Serve(ctx, file)
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "/etc/domicile/domicile.yaml", "configuration file")
-	out.Flag(cmd)
+	out.AddFlag(cmd)
 	cmd.Flags().BoolVar(&check, "check", false, "check the configuration and the files it names, and exit")
 	cmd.Flags().BoolVar(&configOnly, "check-config", false, "check the configuration without the files it names, and exit")
 	cmd.Flags().BoolVar(&withParent, "with-parent", false, "stop when standard input ends")
@@ -52,18 +52,18 @@ func newServeCommand() *cobra.Command {
 
 // checkConfig reports whether the node would start, and prints warnings to standard error.
 func checkConfig(cmd *cobra.Command, file string, out *cli.Output) error {
-	verdict, err := node.Check(cmd.Context(), file)
+	result, err := node.Check(cmd.Context(), file)
 	if err != nil {
 		return err
 	}
-	for _, warning := range verdict.Warnings {
+	for _, warning := range result.Warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
 	}
-	return out.Done(cmd.OutOrStdout(), "configuration of node %s is good", verdict.Identity)
+	return out.PrintResult(cmd.OutOrStdout(), "configuration of node %s is good", result.Identity)
 }
 
-// followParent ends the context when in ends: dev holds the other end, so that no node outlives it.
-func followParent(ctx context.Context, in io.Reader) (context.Context, context.CancelFunc) {
+// cancelOnEOF ends the context when in ends: dev holds the other end, so that no node outlives it.
+func cancelOnEOF(ctx context.Context, in io.Reader) (context.Context, context.CancelFunc) {
 	ctx, stop := context.WithCancel(ctx)
 	go func() {
 		_, _ = io.Copy(io.Discard, in)

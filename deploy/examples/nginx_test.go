@@ -22,7 +22,7 @@ import (
 	"time"
 )
 
-func example(t *testing.T) string {
+func readNginxConfig(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("nginx.conf")
 	if err != nil {
@@ -33,8 +33,8 @@ func example(t *testing.T) string {
 
 // Connections to the region and the application are kept only with HTTP/1.1 and without nginx's own Connection header, which each
 // location that sets headers has to say again.
-func TestNginx_keepsConnectionsByItsText(t *testing.T) {
-	text := example(t)
+func TestNginx_configEnablesKeepAlive(t *testing.T) {
+	text := readNginxConfig(t)
 	if !strings.Contains(text, "proxy_http_version 1.1;") {
 		t.Error("nginx speaks HTTP/1.0")
 	}
@@ -100,7 +100,7 @@ func startNginx(t *testing.T, binary string, region, app *backend) (string, *htt
 	address := listener.Addr().String()
 	_ = listener.Close()
 	text := strings.NewReplacer("127.0.0.1:8080", region.address(), "127.0.0.1:9000", app.address(), "listen 443", "listen "+address,
-		"/etc/nginx/us.example.com.pem", file("cert"), "/etc/nginx/us.example.com.key", file("key")).Replace(example(t))
+		"/etc/nginx/us.example.com.pem", file("cert"), "/etc/nginx/us.example.com.key", file("key")).Replace(readNginxConfig(t))
 	temporary := ""
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		temporary += fmt.Sprintf("%s_temp_path %s;\n", kind, file(kind))
@@ -117,19 +117,19 @@ func startNginx(t *testing.T, binary string, region, app *backend) (string, *htt
 		}
 	}
 	arguments := []string{"-p", dir, "-e", "stderr", "-c", file("nginx.conf")}
-	if said, err := exec.Command(binary, append(arguments, "-t")...).CombinedOutput(); err != nil {
-		t.Fatalf("nginx -t: %v\n%s", err, said)
+	if out, err := exec.Command(binary, append(arguments, "-t")...).CombinedOutput(); err != nil {
+		t.Fatalf("nginx -t: %v\n%s", err, out)
 	}
 	nginx := exec.Command(binary, arguments...)
-	var said bytes.Buffer
-	nginx.Stderr = &said
+	var stderr bytes.Buffer
+	nginx.Stderr = &stderr
 	if err := nginx.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		_, _ = nginx.Process.Kill(), nginx.Wait()
 		if t.Failed() {
-			t.Logf("nginx says\n%s", said.String())
+			t.Logf("nginx says\n%s", stderr.String())
 		}
 	})
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
@@ -138,7 +138,7 @@ func startNginx(t *testing.T, binary string, region, app *backend) (string, *htt
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("nginx does not listen\n%s", said.String())
+			t.Fatalf("nginx does not listen\n%s", stderr.String())
 		}
 	}
 	pool := x509.NewCertPool()
@@ -149,8 +149,8 @@ func startNginx(t *testing.T, binary string, region, app *backend) (string, *htt
 	}
 }
 
-// stream answers as the region's event streams do: an event, and then nothing until the client goes.
-func stream(w http.ResponseWriter, r *http.Request) {
+// serveEventStream answers as the region's event streams do: an event, and then nothing until the client goes.
+func serveEventStream(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no")
 	_, _ = io.WriteString(w, "id: 1\n\n")
@@ -158,8 +158,8 @@ func stream(w http.ResponseWriter, r *http.Request) {
 	<-r.Context().Done()
 }
 
-// hears wants the first event while the stream goes on, and what tells another nginx in front not to keep it.
-func hears(t *testing.T, client *http.Client, url string) {
+// checkEventStream wants the first event while the stream goes on, and what tells another nginx in front not to keep it.
+func checkEventStream(t *testing.T, client *http.Client, url string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
@@ -180,7 +180,7 @@ func hears(t *testing.T, client *http.Client, url string) {
 
 // Debian's nginx takes the example, keeps its connections, lets large groups and long cookies through, and tells the application
 // who is signed in. Where nginx is not installed its text alone is judged, above.
-func TestNginx_runs(t *testing.T) {
+func TestNginx_proxiesRequests(t *testing.T) {
 	binary, err := exec.LookPath("nginx")
 	if err != nil {
 		t.Log("nginx is not installed")
@@ -188,7 +188,7 @@ func TestNginx_runs(t *testing.T) {
 	}
 	region := newBackend(t, func(_ *backend, w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/api/v1/events" {
-			stream(w, r)
+			serveEventStream(w, r)
 			return
 		}
 		_, _ = io.Copy(io.Discard, r.Body)
@@ -205,7 +205,7 @@ func TestNginx_runs(t *testing.T) {
 		b.lastIdentity.Store(r.Header.Get("X-Auth-User"))
 	})
 	url, client := startNginx(t, binary, region, app)
-	ask := func(method, path, cookie, body string) int {
+	send := func(method, path, cookie, body string) int {
 		req, err := http.NewRequest(method, url+path, strings.NewReader(body))
 		if err != nil {
 			t.Fatal(err)
@@ -222,22 +222,22 @@ func TestNginx_runs(t *testing.T) {
 		_, _ = io.Copy(io.Discard, resp.Body)
 		return resp.StatusCode
 	}
-	hears(t, client, url+"/api/v1/events")
+	checkEventStream(t, client, url+"/api/v1/events")
 	for range 20 {
-		if status := ask(http.MethodGet, "/login", "", ""); status != http.StatusOK {
+		if status := send(http.MethodGet, "/login", "", ""); status != http.StatusOK {
 			t.Fatalf("a page is answered %d", status)
 		}
-		if status := ask(http.MethodGet, "/app/", "session=1", ""); status != http.StatusOK || app.lastIdentity.Load() != "rosa" {
+		if status := send(http.MethodGet, "/app/", "session=1", ""); status != http.StatusOK || app.lastIdentity.Load() != "rosa" {
 			t.Fatalf("the application is answered %d, and sees %v", status, app.lastIdentity.Load())
 		}
 	}
 	if a, b := region.connections.Load(), app.connections.Load(); a > 2 || b > 2 {
 		t.Errorf("%d and %d connections were made for 20 requests", a, b)
 	}
-	if status := ask(http.MethodGet, "/app/", "", ""); status != http.StatusSeeOther {
+	if status := send(http.MethodGet, "/app/", "", ""); status != http.StatusSeeOther {
 		t.Errorf("without a session: %d", status)
 	}
-	if status := ask(http.MethodPost, "/scim/v2/acme/Groups", "", strings.Repeat("x", 30<<20)); status != http.StatusOK {
+	if status := send(http.MethodPost, "/scim/v2/acme/Groups", "", strings.Repeat("x", 30<<20)); status != http.StatusOK {
 		t.Errorf("a large group: %d", status)
 	}
 }

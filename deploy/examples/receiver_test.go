@@ -16,7 +16,7 @@ import (
 )
 
 // The receiver in Python has the right last word, also if a deactivation passes older events: each event by its own id, each person by time.
-func TestField_surroundings01_receiver(t *testing.T) {
+func TestWebhookReceiver_handlesDuplicateAndReorderedEvents(t *testing.T) {
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Log("Python is not installed")
@@ -48,45 +48,45 @@ func TestField_surroundings01_receiver(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, came := range []struct{ id, kind, active, second string }{
+	for _, event := range []struct{ id, kind, active, second string }{
 		{"1.0.0~9.0.0", "deactivated", "false", "09.5"},
 		{"2.0.0", "updated", "true", "02.123456"},
 		{"9.0.0", "deactivated", "false", "09.5"},
 		{"9.0.0", "deactivated", "false", "09.5"},
 		{"10.0.0", "activated", "true", "09.654321"},
 	} {
-		body := fmt.Sprintf(`{"id":%q,"type":"user.%s","time":"2026-12-22T17:01:%sZ","user":{"id":"ada","active":%s}}`, came.id, came.kind, came.second, came.active)
-		at := fmt.Sprint(time.Now().Unix())
+		body := fmt.Sprintf(`{"id":%q,"type":"user.%s","time":"2026-12-22T17:01:%sZ","user":{"id":"ada","active":%s}}`, event.id, event.kind, event.second, event.active)
+		timestamp := fmt.Sprint(time.Now().Unix())
 		mac := hmac.New(sha256.New, key)
-		fmt.Fprintf(mac, "%s.%s.%s", came.id, at, body)
+		fmt.Fprintf(mac, "%s.%s.%s", event.id, timestamp, body)
 		request, err := http.NewRequest(http.MethodPost, "http://"+address, strings.NewReader(body))
 		if err != nil {
 			t.Fatal(err)
 		}
-		request.Header.Set("webhook-id", came.id)
-		request.Header.Set("webhook-timestamp", at)
+		request.Header.Set("webhook-id", event.id)
+		request.Header.Set("webhook-timestamp", timestamp)
 		request.Header.Set("webhook-signature", "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
-		answer, err := http.DefaultClient.Do(request)
+		resp, err := http.DefaultClient.Do(request)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _ = answer.Body.Close(); answer.StatusCode != http.StatusNoContent {
-			t.Errorf("%s is answered %d", came.id, answer.StatusCode)
+		if _ = resp.Body.Close(); resp.StatusCode != http.StatusNoContent {
+			t.Errorf("%s is answered %d", event.id, resp.StatusCode)
 		}
 	}
 	_ = process.Process.Kill()
-	var told []string
+	var printed []string
 	for lines := bufio.NewScanner(output); lines.Scan(); {
-		told = append(told, strings.Split(lines.Text(), `"`)[3])
+		printed = append(printed, strings.Split(lines.Text(), `"`)[3])
 	}
 	_ = process.Wait()
-	if got := strings.Join(told, " "); got != "1.0.0~9.0.0 9.0.0 10.0.0" {
+	if got := strings.Join(printed, " "); got != "1.0.0~9.0.0 9.0.0 10.0.0" {
 		t.Errorf("it tells of %s", got)
 	}
 }
 
 // Behind the example of Envoy nobody chooses their own address, and no stream is cut.
-func TestField_surroundings11_envoy(t *testing.T) {
+func TestEnvoy_usesRemoteAddressAndDisablesTimeout(t *testing.T) {
 	text, err := os.ReadFile("envoy.yaml")
 	if err != nil {
 		t.Fatal(err)

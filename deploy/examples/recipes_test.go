@@ -17,36 +17,36 @@ const (
 // preamble is the package clause and the imports of a file.
 var preamble = regexp.MustCompile(`\A(?:package \w+\n|import \([^)]*\)\n|(?:import|from) .*\n|\n)*`)
 
-// TestRecipes_areTheExamples: the manual shows the code that runs, all of it, and it is short.
-func TestRecipes_areTheExamples(t *testing.T) {
+// TestRecipes_matchExamples: the manual shows the code that runs, all of it, and it is short.
+func TestRecipes_matchExamples(t *testing.T) {
 	for page, file := range map[string]string{
 		"nextjs.md": "nextjs/auth.ts", "python.md": "flask/signin.py", "go.md": "app/signin.go", "express.md": "express/signin.js",
 		"typescript.md": "typescript/signout.ts", "users.md": "link.sql",
 	} {
-		text, code := read(t, "../../docs/recipes/"+page), preamble.ReplaceAllString(read(t, file), "")
+		text, code := readFile(t, "../../docs/recipes/"+page), preamble.ReplaceAllString(readFile(t, file), "")
 		if !regexp.MustCompile("(?m)^```\\w+\n" + regexp.QuoteMeta(code) + "```$").MatchString(text) {
 			t.Errorf("%s does not show %s as it is", page, file)
 		}
 		if lines := strings.Count(text, "\n"); lines > maxPageLines {
 			t.Errorf("%s has %d lines, and a screen %d", page, lines, maxPageLines)
 		}
-		written := 0
+		codeLines := 0
 		for line := range strings.Lines(code) {
 			if len(strings.TrimRight(line, "\n")) > maxColumns {
 				t.Errorf("%s has more than %d columns: %s", file, maxColumns, line)
 			}
 			if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "//") && !strings.HasPrefix(line, "--") {
-				written++
+				codeLines++
 			}
 		}
-		t.Logf("%s: %d lines", file, written)
-		if written > maxCodeLines {
-			t.Errorf("%s has %d lines of code, not at most %d", file, written, maxCodeLines)
+		t.Logf("%s: %d lines", file, codeLines)
+		if codeLines > maxCodeLines {
+			t.Errorf("%s has %d lines of code, not at most %d", file, codeLines, maxCodeLines)
 		}
 	}
 }
 
-func read(t *testing.T, file string) string {
+func readFile(t *testing.T, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -22,8 +22,8 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files of kinds that were not released yet")
 
-// golden compares got with a file of hex digits, or writes the file under -update.
-func golden(t *testing.T, name string, got []byte) {
+// checkGolden compares got with a file of hex digits, or writes the file under -update.
+func checkGolden(t *testing.T, name string, got []byte) {
 	t.Helper()
 	path := filepath.Join("testdata", name+".hex")
 	if *update {
@@ -55,9 +55,9 @@ func TestCommand_golden(t *testing.T) {
 	for _, p := range samples() {
 		t.Run(sampleName(p), func(t *testing.T) {
 			seen[p.Kind()] = true
-			c := sample(p)
+			c := sampleCommand(p)
 			encoded := c.Encode()
-			golden(t, sampleName(p), encoded)
+			checkGolden(t, sampleName(p), encoded)
 			decoded, err := command.Decode(string(encoded))
 			if err != nil {
 				t.Fatal(err)
@@ -65,8 +65,8 @@ func TestCommand_golden(t *testing.T) {
 			if !reflect.DeepEqual(decoded, c) {
 				t.Errorf("decoded %+v, want %+v", decoded.Payload, c.Payload)
 			}
-			if again := decoded.Encode(); !bytes.Equal(again, encoded) {
-				t.Errorf("encoded again %x, want %x", again, encoded)
+			if reencoded := decoded.Encode(); !bytes.Equal(reencoded, encoded) {
+				t.Errorf("encoded again %x, want %x", reencoded, encoded)
 			}
 		})
 	}
@@ -78,10 +78,10 @@ func TestCommand_golden(t *testing.T) {
 }
 
 // Each constant of type Kind has a row, and names and numbers are used once.
-// neverUsed is the one number that no released kind has.
-const neverUsed = 69
+// skippedKind is the one number that no released kind has.
+const skippedKind = 69
 
-func TestKinds_rows(t *testing.T) {
+func TestKinds_haveUniqueNamesAndConsecutiveNumbers(t *testing.T) {
 	constants := kindConstants(t)
 	rows := command.Kinds()
 	if len(rows) != len(constants) {
@@ -90,10 +90,10 @@ func TestKinds_rows(t *testing.T) {
 	names := make(map[string]bool)
 	for i, kind := range rows {
 		want := i + 1
-		if want >= neverUsed {
+		if want >= skippedKind {
 			want++
 		}
-		if int(kind) != want && kind.Level() <= uint64(len(closed.lastKind)) {
+		if int(kind) != want && kind.Level() <= uint64(len(releasedLevels.lastKind)) {
 			t.Errorf("kind %d has the place of %d: released kinds are numbered in order", kind, want)
 		}
 		if name := kind.String(); names[name] || name == "" || strings.HasPrefix(name, "kind_") {
@@ -123,17 +123,17 @@ func kindConstants(t *testing.T) []string {
 func TestEntry_golden(t *testing.T) {
 	entry := sampleEntry()
 	encoded := entry.Encode()
-	golden(t, "entry", encoded)
+	checkGolden(t, "entry", encoded)
 	decoded, err := command.DecodeEntry(encoded)
 	if err != nil {
 		t.Fatal(err)
 	}
-	again := command.Entry{Region: decoded.Region, Cluster: decoded.Cluster, At: decoded.At}
+	reencoded := command.Entry{Region: decoded.Region, Cluster: decoded.Cluster, At: decoded.At}
 	for i := range decoded.Commands {
-		again.Commands = append(again.Commands, decoded.Commands[i].Encode())
+		reencoded.Commands = append(reencoded.Commands, decoded.Commands[i].Encode())
 	}
-	if !reflect.DeepEqual(again, entry) {
-		t.Errorf("decoded %+v, want %+v", again, entry)
+	if !reflect.DeepEqual(reencoded, entry) {
+		t.Errorf("decoded %+v, want %+v", reencoded, entry)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestResult_golden(t *testing.T) {
 	for name, result := range results {
 		var w wire.Writer
 		result.Encode(&w)
-		golden(t, name, w.Bytes())
+		checkGolden(t, name, w.Bytes())
 		r := wire.NewReader(string(w.Bytes()))
 		if decoded := command.DecodeResult(r); r.Done() != nil || !reflect.DeepEqual(decoded, result) {
 			t.Errorf("decoded %+v %v, want %+v", decoded, r.Err(), result)
@@ -158,8 +158,8 @@ func TestResult_golden(t *testing.T) {
 	}
 }
 
-func TestDecode_refuses(t *testing.T) {
-	c := sample(sampleOrder[0])
+func TestDecode_rejectsMalformedInput(t *testing.T) {
+	c := sampleCommand(firstLevelSamples[0])
 	encoded := c.Encode()
 	for _, kind := range []byte{0, 127} {
 		unknown := bytes.Clone(encoded)
@@ -201,7 +201,7 @@ func FuzzDecodeEntry(f *testing.F) {
 	entry := sampleEntry()
 	f.Add(entry.Encode())
 	for _, p := range samples() {
-		c := sample(p)
+		c := sampleCommand(p)
 		entry := command.Entry{Region: "eu", Cluster: "cluster-1", At: start, Commands: [][]byte{c.Encode()}}
 		data := entry.Encode()
 		f.Add(data)
@@ -214,11 +214,11 @@ func FuzzDecodeEntry(f *testing.F) {
 		}
 		for i := range decoded.Commands {
 			first := decoded.Commands[i].Encode()
-			again, err := command.Decode(string(first))
+			redecoded, err := command.Decode(string(first))
 			if err != nil {
 				t.Fatalf("its own encoding does not decode: %v", err)
 			}
-			if second := again.Encode(); !bytes.Equal(first, second) {
+			if second := redecoded.Encode(); !bytes.Equal(first, second) {
 				t.Errorf("encoding is not stable: %x, then %x", first, second)
 			}
 		}
@@ -237,8 +237,8 @@ func FuzzDecodeResult(f *testing.F) {
 		var w wire.Writer
 		result.Encode(&w)
 		r = wire.NewReader(string(w.Bytes()))
-		if again := command.DecodeResult(r); r.Done() != nil || !reflect.DeepEqual(again, result) {
-			t.Errorf("decoded %+v, then %+v (%v)", result, again, r.Err())
+		if redecoded := command.DecodeResult(r); r.Done() != nil || !reflect.DeepEqual(redecoded, result) {
+			t.Errorf("decoded %+v, then %+v (%v)", result, redecoded, r.Err())
 		}
 	})
 }

@@ -21,8 +21,8 @@ func (p *Import) fields(f wire.Fields) {
 			kind = (*step).Kind()
 		}
 		wire.Uint(f, &kind)
-		if f.Reads() && kind != KindImport && int(kind) < len(table) && table[kind].payload != nil {
-			f.Own() // so that one person's record does not keep the bytes of all
+		if f.IsReading() && kind != KindImport && int(kind) < len(table) && table[kind].payload != nil {
+			f.Detach() // so that one person's record does not keep the bytes of all
 			*step = table[kind].payload()
 		}
 		if *step != nil {

@@ -19,7 +19,7 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 	for _, p := range samples() {
 		want := uint64(command.SecondLevel)
 		switch {
-		case slices.Contains(sampleOrder, p) || p.Kind() == command.KindRaiseLevel:
+		case slices.Contains(firstLevelSamples, p) || p.Kind() == command.KindRaiseLevel:
 			want = 1
 		case slices.Contains(tenthLevelSamples, p):
 			want = command.TenthLevel
@@ -38,7 +38,7 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 		case slices.Contains(thirdLevelSamples, p):
 			want = command.ThirdLevel
 		}
-		c := sample(p)
+		c := sampleCommand(p)
 		encoded, level := c.EncodeWithLevel()
 		if level != want || !bytes.Equal(encoded, c.Encode()) {
 			t.Errorf("%s needs level %d, want %d", sampleName(p), level, want)
@@ -46,9 +46,9 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 	}
 }
 
-// closed has what the released levels consist of: their last kinds, and the functions that append fields. Golden bytes and
+// releasedLevels has what the released levels consist of: their last kinds, and the functions that append fields. Golden bytes and
 // replays hold what these do; a new kind or group of fields needs a level that is not released yet.
-var closed = struct {
+var releasedLevels = struct {
 	lastKind map[uint64]command.Kind
 	appends  []string
 }{
@@ -78,23 +78,23 @@ var closed = struct {
 
 func TestLevels_areClosed(t *testing.T) {
 	for _, kind := range command.Kinds() {
-		want := uint64(len(closed.lastKind)) + 1
+		want := uint64(len(releasedLevels.lastKind)) + 1
 		for level := want - 1; level > 0; level-- {
-			if kind <= closed.lastKind[level] {
+			if kind <= releasedLevels.lastKind[level] {
 				want = level
 			}
 		}
-		if open := want > uint64(len(closed.lastKind)); kind.Level() < want || !open && kind.Level() != want {
+		if open := want > uint64(len(releasedLevels.lastKind)); kind.Level() < want || !open && kind.Level() != want {
 			t.Errorf("kind %s is of level %d, want %d: members of a release stop at a kind that they do not know", kind, kind.Level(), want)
 		}
 	}
-	if got := closedAppends(t); !slices.Equal(got, closed.appends) {
-		t.Errorf("fields are appended at released levels by %q, want %q: what is new needs a level that is not released yet", got, closed.appends)
+	if got := findLaterCalls(t); !slices.Equal(got, releasedLevels.appends) {
+		t.Errorf("fields are appended at released levels by %q, want %q: what is new needs a level that is not released yet", got, releasedLevels.appends)
 	}
 }
 
-// closedAppends lists the functions that call Later with a released level.
-func closedAppends(t *testing.T) []string {
+// findLaterCalls lists the functions that call Later with a released level.
+func findLaterCalls(t *testing.T) []string {
 	var found []string
 	for _, dir := range []string{".", "../record", "../state"} {
 		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
@@ -113,7 +113,7 @@ func closedAppends(t *testing.T) []string {
 				}
 				ast.Inspect(function, func(n ast.Node) bool {
 					if level := laterLevel(n); level != "" {
-						found = append(found, fmt.Sprintf("%s.%s %s", file.Name, subject(function), level))
+						found = append(found, fmt.Sprintf("%s.%s %s", file.Name, receiverOrFuncName(function), level))
 					}
 					return true
 				})
@@ -139,8 +139,8 @@ func laterLevel(n ast.Node) string {
 	return "a level without a name"
 }
 
-// subject names a method's type, or a function.
-func subject(f *ast.FuncDecl) string {
+// receiverOrFuncName names a method's type, or a function.
+func receiverOrFuncName(f *ast.FuncDecl) string {
 	if f.Recv == nil {
 		return f.Name.Name
 	}

@@ -23,7 +23,7 @@ func writeNote(w *wire.Writer, n *directory.SyncNote) {
 		w.Uint(0)
 		return
 	}
-	w.Part(func(w *wire.Writer) { noteFields(wire.Into(w), n) })
+	w.Nested(func(w *wire.Writer) { noteFields(wire.ForWriter(w), n) })
 }
 
 // readNote reads what writeNote wrote. The note shares memory with nothing else.
@@ -54,7 +54,7 @@ func (p *AppendSyncLog) fields(f wire.Fields) {
 		f.Bool(&row.Changed)
 		wire.Text(f, &row.Detail)
 		wire.Text(f, &row.ScimType)
-		f.Part(func(f wire.Fields) { noteFields(f, &row.SyncNote) })
+		f.Nested(func(f wire.Fields) { noteFields(f, &row.SyncNote) })
 		wire.Text(f, &row.Document)
 	})
 }
@@ -77,7 +77,7 @@ func (*RecordRefusals) Kind() Kind { return KindRecordRefusals }
 func (p *RecordRefusals) fields(f wire.Fields) {
 	wire.List(f, &p.Rows, func(f wire.Fields, row *directory.SignIn) {
 		wire.Int(f, &row.At)
-		wire.Uint(f, &row.Way)
+		wire.Uint(f, &row.Method)
 		wire.Text(f, &row.Reason)
 		wire.Text(f, &row.Reference)
 		wire.Uint(f, &row.More)

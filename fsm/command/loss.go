@@ -9,7 +9,7 @@ import (
 type RestoreLoss struct {
 	Loss  uint64
 	Users []directory.ResourceID
-	Part  directory.LossPart
+	Part  directory.LossSelector
 }
 
 func (*RestoreLoss) Kind() Kind { return KindRestoreLoss }

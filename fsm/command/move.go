@@ -70,5 +70,5 @@ func (p *Arrive) fields(f wire.Fields) {
 	wire.Uint(f, &p.Frozen)
 	wire.Text(f, &p.Slug)
 	wire.List(f, &p.Parts, func(f wire.Fields, id *directory.PartID) { f.Fixed(id[:]) })
-	wire.List(f, &p.Secrets, resealed)
+	wire.List(f, &p.Secrets, resealedFields)
 }

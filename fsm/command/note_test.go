@@ -9,8 +9,8 @@ import (
 )
 
 // What a note tells of names that were left out needs the third level, and nothing else of it does.
-func TestNote_leftOut(t *testing.T) {
-	c := sample(&command.DeleteUser{ID: "user-1"})
+func TestNote_leftOutNeedsLevelThree(t *testing.T) {
+	c := sampleCommand(&command.DeleteUser{ID: "user-1"})
 	_, without := c.EncodeWithLevel()
 	c.Note = &directory.SyncNote{Method: directory.SyncPost, LeftOut: []string{"shoeSize", `members[value eq "7"]`}}
 	encoded, with := c.EncodeWithLevel()

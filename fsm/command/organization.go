@@ -94,7 +94,7 @@ func (p *StepProvisioning) fields(f wire.Fields) {
 }
 
 // MoveRoot gives the root user another address, confirmed there, and keeps what it signs in with; or takes such a change back
-// (see directory.RootMove), after which nothing signs in as the root user. Its sessions end either way.
+// (see directory.RootEmailChange), after which nothing signs in as the root user. Its sessions end either way.
 type MoveRoot struct {
 	From string // its present address
 	To   string // folded; no user of the organization is called so, and it is no break-glass address

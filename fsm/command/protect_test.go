@@ -9,7 +9,7 @@ import (
 
 func TestCommand_protectOwnersNeedsLevelTen(t *testing.T) {
 	for _, p := range samples() {
-		c := sample(p)
+		c := sampleCommand(p)
 		c.ProtectOwners = true
 		encoded, level := c.EncodeWithLevel()
 		decoded, err := command.Decode(string(encoded))
@@ -17,7 +17,7 @@ func TestCommand_protectOwnersNeedsLevelTen(t *testing.T) {
 			t.Errorf("%s needs level %d and decodes as %+v, %v", sampleName(p), level, decoded, err)
 		}
 		if sampleName(p) == "create_user" {
-			golden(t, "create_user_protecting_owners", encoded)
+			checkGolden(t, "create_user_protecting_owners", encoded)
 		}
 	}
 }

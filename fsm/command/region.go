@@ -112,9 +112,9 @@ func (p *AckMessages) fields(f wire.Fields) {
 type Reseal struct{ Secrets []directory.Resealed }
 
 func (*Reseal) Kind() Kind             { return KindReseal }
-func (p *Reseal) fields(f wire.Fields) { wire.List(f, &p.Secrets, resealed) }
+func (p *Reseal) fields(f wire.Fields) { wire.List(f, &p.Secrets, resealedFields) }
 
-func resealed(f wire.Fields, s *directory.Resealed) {
+func resealedFields(f wire.Fields, s *directory.Resealed) {
 	wire.Blob(f, &s.Old)
 	wire.Blob(f, &s.New)
 }

@@ -23,7 +23,7 @@ var connectionSamples = []command.Payload{
 	},
 	&command.PutConnection{
 		ID: "connection-2", Issuer: "https://idp.example", ClientID: "client", ClientSecret: seal.Sealed("sealed"),
-		ConnectionSettings: secondChoices, Enabled: true, SecretExpires: start + 86_400_000_000, PreviousSecret: seal.Sealed("before"),
+		ConnectionSettings: secondConnectionSettings, Enabled: true, SecretExpires: start + 86_400_000_000, PreviousSecret: seal.Sealed("before"),
 		Domains: []string{"acme.example", "more.example"},
 	},
 	&command.PutDomain{Name: "new.example", Challenge: "challenge-1"},
@@ -61,13 +61,13 @@ var secondAcme = command.OrganizationFields{
 	BreakGlass: []string{"glass@acme.example"}, Phone: directory.PhonePolicy{MayChange: true, MustConfirm: true},
 }
 
-var secondChoices = directory.ConnectionSettings{
+var secondConnectionSettings = directory.ConnectionSettings{
 	AuthMethod: directory.AuthPrivateKey, Scopes: []string{"groups"}, ResponseMode: directory.ResponseFormPost, Prompt: "login",
 	MaxAge: 3600, ACRValues: []string{"urn:acr:2", "urn:acr:3"}, SharedRedirect: true, NamesIssuer: true, JustInTime: true,
 }
 
 var secondConnectionRequest = directory.ConnectionRequestChoices{
 	Issuer: "https://idp.example", ClientID: "client", ClientSecret: seal.Sealed("sealed anew"), SecretExpires: start + 90_000_000_000,
-	ConnectionSettings: secondChoices, Domains: []string{"acme.example", "more.example"},
+	ConnectionSettings: secondConnectionSettings, Domains: []string{"acme.example", "more.example"},
 	BreakGlass: []string{"glass@acme.example", "two@mail.more.example"}, Phone: directory.PhonePolicy{MustConfirm: true},
 }

@@ -24,7 +24,7 @@ var eighthLevelSamples = []command.Payload{
 	&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme", ReferenceID: "17", Withheld: []string{"manager"}}},
 	&command.CreateKey{ID: "key-8", Hash: hash(88), KeyFields: directory.KeyFields{Name: "Mirror", Rights: []string{"events:read"}, Expires: start, Attributes: []string{"title"}}},
 	&command.PutWebhook{ID: "webhook-8", WebhookFields: directory.WebhookFields{Name: "Billing", URL: "https://billing.example/", Attributes: []string{"custom"}}},
-	&command.PutReferences{References: []directory.Reference{{Kind: directory.OfUser, ID: "user-1", Value: "42"}}, OnlyFirst: true},
+	&command.PutReferences{References: []directory.Reference{{Kind: directory.ReferenceUser, ID: "user-1", Value: "42"}}, OnlyFirst: true},
 	&command.PutBrand{BrandFields: directory.BrandFields{Name: "Harbour", Color: "#7a1fa2", Support: "mailto:help@harbour.example", Logo: "\x89PNG"}},
 	&command.Import{Steps: []command.Payload{
 		&command.CreateUser{ID: "user-7", Source: directory.SourceInvited, UserFields: importedFields},

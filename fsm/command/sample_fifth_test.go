@@ -11,7 +11,7 @@ var fifthLevelSamples = []command.Payload{
 	&command.CreateKey{ID: "key-1", Hash: hash(50), KeyFields: directory.KeyFields{
 		Name: "Payroll", Hint: "x7Qz", Rights: []string{"people:read", "teams:write"}, Expires: start + 3_600_000_000,
 	}},
-	&command.CreateKey{ID: "key-2", Hash: hash(51), For: directory.KeyOfGuest, KeyFields: directory.KeyFields{
+	&command.CreateKey{ID: "key-2", Hash: hash(51), For: directory.KeySetupLink, KeyFields: directory.KeyFields{
 		Name: "it@acme.example", Hint: "p3Aa", Rights: []string{"sign-in:set-up"}, ReturnURL: "https://product.example/settings",
 		Expires: start + 3_600_000_000,
 	}},

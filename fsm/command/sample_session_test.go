@@ -54,10 +54,10 @@ var sessionSamples = []command.Payload{
 	&command.RemindSecret{Connection: "connection-1", Stage: 2},
 	&command.RecordRefusals{Rows: []directory.SignIn{
 		{
-			At: start - 1_000_000, Way: directory.WayProvider, Reason: "not_provisioned", Reference: "4F2A9C01", More: 300,
+			At: start - 1_000_000, Method: directory.SignInProvider, Reason: "not_provisioned", Reference: "4F2A9C01", More: 300,
 			Connection: "connection-1", User: "user-1", Agent: "Firefox on Linux", Address: "192.0.2.7",
 		},
-		{At: start, Way: directory.WayLocal, Reason: "code_wrong", Email: "root@acme.example"},
+		{At: start, Method: directory.SignInLocal, Reason: "code_wrong", Email: "root@acme.example"},
 	}},
 	&command.EndSessions{
 		ID: "session-2", User: "user-1", Connection: "connection-1", Subject: "subject-1", ProviderSID: "sid-1",

@@ -20,8 +20,8 @@ func sixthConnectionRequest() directory.ConnectionRequestChoices {
 		Issuer: "https://six.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Head office"},
 	}
-	inForce := wanted
-	inForce.Name = "Headquarters"
-	wanted.Keep(&inForce)
+	active := wanted
+	active.Name = "Headquarters"
+	wanted.MarkUnchanged(&active)
 	return wanted
 }

@@ -7,7 +7,7 @@ import (
 
 // sixthLevelLosses need level 6. See package fsm's replays for the loss.
 var sixthLevelLosses = []command.Payload{
-	&command.RestoreLoss{Loss: 11, Users: []directory.ResourceID{"user-1"}, Part: directory.LossPart{
+	&command.RestoreLoss{Loss: 11, Users: []directory.ResourceID{"user-1"}, Part: directory.LossSelector{
 		Groups: []directory.Number{2}, From: 1, Until: start + 3_600_000_000,
 	}},
 }

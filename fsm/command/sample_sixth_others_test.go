@@ -5,8 +5,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// othersSamples are about what others answer.
-var othersSamples = []command.Payload{
+// sixthLevelWebhooks are about what others answer.
+var sixthLevelWebhooks = []command.Payload{
 	&command.AckWebhook{
 		ID: "hook-1", Before: directory.EventPosition{Seq: 3, Ordinal: 1}, Cursor: directory.EventPosition{Seq: 4}, Failing: start, Resume: start + 60_000_000,
 		Tries: []directory.Delivery{{Event: directory.EventPosition{Seq: 5}, Type: "user.created", At: start, Status: 410, Took: 12}},

@@ -9,4 +9,4 @@ import (
 // sixthLevelSamples need level 6, but for the command that raises it.
 var sixthLevelSamples = slices.Concat([]command.Payload{
 	&command.RaiseLevel{Level: command.SixthLevel},
-}, sixthLevelConnections, sixthLevelLosses, othersSamples, regionSamples)
+}, sixthLevelConnections, sixthLevelLosses, sixthLevelWebhooks, regionSamples)

@@ -10,9 +10,9 @@ import (
 	"domicile/internal/seal"
 )
 
-// sampleOrder is the order in which the samples make sense as one story: the golden replay of package fsm applies them so.
+// firstLevelSamples is the order in which the samples make sense as one story: the golden replay of package fsm applies them so.
 // All of it is released.
-var sampleOrder = []command.Payload{
+var firstLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: 1},
 	&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
@@ -78,7 +78,7 @@ var sampleOrder = []command.Payload{
 	&command.UpdateGroup{ID: "group-2", Mode: command.MembersDelta, Staged: directory.ChangeID{3}},
 	&command.AppendSyncLog{Rows: []directory.SyncRow{{
 		At: start, Actor: "token:token-1", Resource: "User", ID: "user-9", Name: "ann@acme.example", Status: 409, Changed: true,
-		Detail: "userName is already taken", ScimType: "uniqueness", SyncNote: *note(), Document: `{"userName":"ann@acme.example"}`,
+		Detail: "userName is already taken", ScimType: "uniqueness", SyncNote: *sampleNote(), Document: `{"userName":"ann@acme.example"}`,
 	}, {}}},
 	&command.MarkNotified{Failures: 1},
 	&command.ConvertUsers{IDs: []directory.ResourceID{"user-1"}, To: directory.SourceInvited},
@@ -110,7 +110,7 @@ const start = directory.Time(1_700_000_000_000_000)
 
 func hash(seed byte) directory.Hash { return directory.Hash(bytes.Repeat([]byte{seed}, 32)) }
 
-func note() *directory.SyncNote {
+func sampleNote() *directory.SyncNote {
 	return &directory.SyncNote{
 		Method: directory.SyncPatch, Request: "request-1", Client: "Okta SCIM Client 1.0", Operations: `replace displayName "Ann B"`,
 		Changes: []string{"displayName", "emails"}, Quirks: []string{"path-case"},
@@ -119,11 +119,11 @@ func note() *directory.SyncNote {
 
 // samples are those of every level.
 func samples() []command.Payload {
-	return slices.Concat(sampleOrder, sessionSamples, connectionSamples, thirdLevelSamples, fourthLevelSamples, fifthLevelSamples, sixthLevelSamples, seventhLevelSamples, eighthLevelSamples, ninthLevelSamples, tenthLevelSamples)
+	return slices.Concat(firstLevelSamples, sessionSamples, connectionSamples, thirdLevelSamples, fourthLevelSamples, fifthLevelSamples, sixthLevelSamples, seventhLevelSamples, eighthLevelSamples, ninthLevelSamples, tenthLevelSamples)
 }
 
-// rank counts the samples of p's kind up to p.
-func rank(p command.Payload) int {
+// sampleNumber counts the samples of p's kind up to p.
+func sampleNumber(p command.Payload) int {
 	n := 1
 	for _, other := range samples() {
 		if other == p {
@@ -138,16 +138,16 @@ func rank(p command.Payload) int {
 
 // sampleName is the name of the kind, for the second and further samples of a kind with a number.
 func sampleName(p command.Payload) string {
-	if n := rank(p); n > 1 {
+	if n := sampleNumber(p); n > 1 {
 		return fmt.Sprintf("%s_%d", p.Kind(), n)
 	}
 	return p.Kind().String()
 }
 
-func sample(p command.Payload) command.Command {
+func sampleCommand(p command.Payload) command.Command {
 	kind := p.Kind()
 	c := command.Command{
-		RequestID: command.RequestID{0: byte(kind >> 8), 1: byte(kind), 14: byte(rank(p) - 1), 15: 0xff}, Deadline: start + 30_000_000,
+		RequestID: command.RequestID{0: byte(kind >> 8), 1: byte(kind), 14: byte(sampleNumber(p) - 1), 15: 0xff}, Deadline: start + 30_000_000,
 		Organization: "organization-1", Actor: "token:token-1", Payload: p,
 	}
 	switch kind {
@@ -157,7 +157,7 @@ func sample(p command.Payload) command.Command {
 		command.KindNoteBackup:
 		c.Organization, c.Actor = "", "operator"
 	case command.KindReplaceUser, command.KindUpdateGroup:
-		c.Note = note()
+		c.Note = sampleNote()
 	case command.KindDeleteGroup:
 		c.Note = new(directory.SyncNote)
 	}
@@ -166,8 +166,8 @@ func sample(p command.Payload) command.Command {
 
 func sampleEntry() command.Entry {
 	entry := command.Entry{Region: "eu", Cluster: "cluster-1", At: start}
-	for _, p := range sampleOrder[:3] {
-		c := sample(p)
+	for _, p := range firstLevelSamples[:3] {
+		c := sampleCommand(p)
 		entry.Commands = append(entry.Commands, c.Encode())
 	}
 	return entry

@@ -34,6 +34,6 @@ var thirdLevelSamples = []command.Payload{
 		SyncNote: directory.SyncNote{LeftOut: []string{"emails[1]"}},
 	}}},
 	&command.RecordRefusals{Rows: []directory.SignIn{{
-		At: start, Way: directory.WayProvider, Reason: "provider_down", Reference: "4F2A9C01", Measures: "status=429 bytes=0",
+		At: start, Method: directory.SignInProvider, Reason: "provider_down", Reference: "4F2A9C01", Measures: "status=429 bytes=0",
 	}}},
 }

@@ -25,16 +25,16 @@ const (
 // MaxLevel is the newest level that this binary can apply. A node stops at an entry or snapshot above it.
 const MaxLevel = TenthLevel
 
-// row describes one kind.
-type row struct {
+// kindInfo describes one kind.
+type kindInfo struct {
 	name    string             // in logs and metrics
 	level   uint64             // at which it came
-	takes   func(Payload) bool // see Command.TakesAway
+	revokes func(Payload) bool // see Command.RevokesAccess
 	payload func() Payload     // makes an empty one for decoding
 }
 
-// made makes an empty payload of a type.
-func made[T any, P interface {
+// newPayload makes an empty payload of a type.
+func newPayload[T any, P interface {
 	*T
 	Payload
 }]() Payload {
@@ -42,105 +42,105 @@ func made[T any, P interface {
 }
 
 // table has one row per kind; a kind without a row is unknown.
-var table = [...]row{
-	KindRaiseLevel:              {"raise_level", wire.FirstLevel, never, made[RaiseLevel]},
-	KindCreateOrganization:      {"create_organization", wire.FirstLevel, never, made[CreateOrganization]},
-	KindUpdateOrganization:      {"update_organization", wire.FirstLevel, always, made[UpdateOrganization]}, // paused, another plan, stricter sign-in
-	KindDeleteOrganization:      {"delete_organization", wire.FirstLevel, always, made[DeleteOrganization]},
-	KindCreateToken:             {"create_token", wire.FirstLevel, always, made[CreateToken]}, // it may replace the only one
-	KindRevokeToken:             {"revoke_token", wire.FirstLevel, always, made[RevokeToken]},
-	KindPutConnection:           {"put_connection", wire.FirstLevel, always, made[PutConnection]},
-	KindDeleteConnection:        {"delete_connection", wire.FirstLevel, always, made[DeleteConnection]},
-	KindCreateUser:              {"create_user", wire.FirstLevel, never, made[CreateUser]},
-	KindReplaceUser:             {"replace_user", wire.FirstLevel, deactivates, made[ReplaceUser]},
-	KindDeleteUser:              {"delete_user", wire.FirstLevel, always, made[DeleteUser]},
-	KindCreateGroup:             {"create_group", wire.FirstLevel, never, made[CreateGroup]},
-	KindUpdateGroup:             {"update_group", wire.FirstLevel, removesMembers, made[UpdateGroup]},
-	KindDeleteGroup:             {"delete_group", wire.FirstLevel, always, made[DeleteGroup]},
-	KindOpenSession:             {"open_session", wire.FirstLevel, never, made[OpenSession]},
-	KindCloseSession:            {"close_session", wire.FirstLevel, always, made[CloseSession]},
-	KindPutSettings:             {"put_settings", wire.FirstLevel, always, made[PutSettings]}, // the plans' features
-	KindCreateSCIMClient:        {"create_client", wire.FirstLevel, never, made[CreateSCIMClient]},
-	KindDeleteSCIMClient:        {"delete_client", wire.FirstLevel, always, made[DeleteSCIMClient]},
-	KindTouchTokens:             {"touch_tokens", wire.FirstLevel, never, made[TouchTokens]},
-	KindPutSchema:               {"put_schema", wire.FirstLevel, never, made[PutSchema]},
-	KindDeleteSchema:            {"delete_schema", wire.FirstLevel, never, made[DeleteSchema]},
-	KindStageMembers:            {"stage_members", wire.FirstLevel, never, made[StageMembers]},
-	KindAppendSyncLog:           {"append_sync_log", wire.FirstLevel, never, made[AppendSyncLog]},
-	KindMarkNotified:            {"mark_notified", wire.FirstLevel, never, made[MarkNotified]},
-	KindRestoreUser:             {"restore_user", wire.FirstLevel, never, made[RestoreUser]},
-	KindEraseUser:               {"erase_user", wire.FirstLevel, always, made[EraseUser]},
-	KindConvertUsers:            {"convert_users", wire.FirstLevel, always, made[ConvertUsers]},
-	KindRenameUsers:             {"rename_users", wire.FirstLevel, never, made[RenameUsers]},
-	KindPutConnectionRequest:    {"put_request", wire.SecondLevel, never, made[PutConnectionRequest]},
-	KindStepConnectionRequest:   {"step_request", wire.SecondLevel, always, made[StepConnectionRequest]}, // it may disable a connection or replace its settings
-	KindDeleteConnectionRequest: {"delete_request", wire.SecondLevel, never, made[DeleteConnectionRequest]},
-	KindPutDomain:               {"put_domain", wire.SecondLevel, never, made[PutDomain]},
-	KindCheckDomain:             {"look_domain", wire.SecondLevel, never, made[CheckDomain]},
-	KindDeleteDomain:            {"delete_domain", wire.SecondLevel, always, made[DeleteDomain]},
-	KindEndSessions:             {"end_sessions", wire.SecondLevel, always, made[EndSessions]},
-	KindTouchSessions:           {"touch_sessions", wire.SecondLevel, never, made[TouchSessions]},
-	KindCountAttempt:            {"count_attempt", wire.SecondLevel, never, made[CountAttempt]},
-	KindPutPasskey:              {"put_passkey", wire.SecondLevel, never, made[PutPasskey]},
-	KindDeletePasskey:           {"delete_passkey", wire.SecondLevel, always, made[DeletePasskey]},
-	KindPutRecovery:             {"put_recovery", wire.SecondLevel, always, made[PutRecovery]}, // the codes before end
-	KindOpenLocalSession:        {"open_local_session", wire.SecondLevel, never, made[OpenLocalSession]},
-	KindDeleteLink:              {"delete_link", wire.SecondLevel, always, made[DeleteLink]},
-	KindPutProvider:             {"put_provider", wire.SecondLevel, never, made[PutProvider]},
-	KindPutSigningKey:           {"put_signing_key", wire.SecondLevel, never, made[PutSigningKey]},
-	KindPutApplication:          {"put_application", wire.SecondLevel, always, made[PutApplication]},
-	KindDeleteApplication:       {"delete_application", wire.SecondLevel, always, made[DeleteApplication]},
-	KindJoinSession:             {"join_session", wire.SecondLevel, never, made[JoinSession]},
-	KindAckMessages:             {"finish_errands", wire.SecondLevel, never, made[AckMessages]},
-	KindRemindSecret:            {"remind_secret", wire.SecondLevel, never, made[RemindSecret]},
-	KindDeleteCredentials:       {"delete_credentials", wire.SecondLevel, always, made[DeleteCredentials]},
-	KindPutSetupLink:            {"put_setup_link", wire.SecondLevel, never, made[PutSetupLink]},
-	KindRecordRefusals:          {"record_refusals", wire.SecondLevel, never, made[RecordRefusals]},
-	KindOfferAlgorithm:          {"offer_algorithm", wire.SecondLevel, never, made[OfferAlgorithm]},
-	KindPinAlgorithm:            {"pin_algorithm", wire.SecondLevel, never, made[PinAlgorithm]},
-	KindPutRole:                 {"put_role", wire.FourthLevel, never, made[PutRole]},
-	KindDeleteRole:              {"delete_role", wire.FourthLevel, never, made[DeleteRole]},
-	KindPutTeam:                 {"put_team", wire.FourthLevel, never, made[PutTeam]},
-	KindDeleteTeam:              {"delete_team", wire.FourthLevel, always, made[DeleteTeam]},
-	KindChangeGrants:            {"change_grants", wire.FourthLevel, always, made[ChangeGrants]}, // an override may be one down
-	KindPutAccess:               {"put_access", wire.FourthLevel, always, made[PutAccess]},
-	KindRestoreLoss:             {"restore_loss", wire.FourthLevel, never, made[RestoreLoss]},
-	KindEndRestored:             {"end_restored", wire.FourthLevel, always, made[EndRestored]},
-	KindSendInvitation:          {"send_invitation", wire.FourthLevel, never, made[SendInvitation]},
-	KindPutPhone:                {"put_phone", wire.FourthLevel, always, made[PutPhone]}, // applications may trust the number before
-	KindConfirmPhone:            {"confirm_phone", wire.FourthLevel, never, made[ConfirmPhone]},
-	KindMoveRoot:                {"move_root", wire.FourthLevel, always, made[MoveRoot]}, // the root user's sessions end
-	KindStepProvisioning:        {"step_scim", wire.FourthLevel, turnsOff, made[StepProvisioning]},
-	KindCreateKey:               {"create_key", wire.FifthLevel, never, made[CreateKey]},
-	KindOpenKey:                 {"open_key", wire.FifthLevel, never, made[OpenKey]},
-	KindDeleteKey:               {"delete_key", wire.FifthLevel, always, made[DeleteKey]},
-	KindNoteBackup:              {"note_backup", wire.FifthLevel, never, made[NoteBackup]},
-	KindMoveUser:                {"move_user", wire.FifthLevel, always, made[MoveUser]}, // the address before signs in no more
-	KindPutWebhook:              {"put_webhook", wire.FifthLevel, never, made[PutWebhook]},
-	KindDeleteWebhook:           {"delete_webhook", wire.FifthLevel, never, made[DeleteWebhook]},
-	KindAckWebhook:              {"ack_webhook", wire.FifthLevel, never, made[AckWebhook]},
-	KindNoteNodes:               {"note_nodes", wire.SixthLevel, never, made[NoteNodes]},
-	KindRemoveNode:              {"remove_node", wire.SixthLevel, always, made[RemoveNode]}, // its certificate opens nothing any more
-	KindAllowNode:               {"allow_node", wire.SixthLevel, never, made[AllowNode]},
-	KindEndQuiet:                {"end_quiet", wire.SixthLevel, never, made[EndQuiet]},
-	KindStepMove:                {"step_move", wire.SeventhLevel, always, made[StepMove]},
-	KindNoteArchive:             {"note_archive", wire.SeventhLevel, never, made[NoteArchive]},
-	KindStagePart:               {"stage_part", wire.SeventhLevel, never, made[StagePart]},
-	KindDropParts:               {"drop_parts", wire.SeventhLevel, never, made[DropParts]},
-	KindArrive:                  {"arrive", wire.SeventhLevel, always, made[Arrive]}, // keys that it left here before end
-	KindReseal:                  {"reseal", wire.SeventhLevel, never, made[Reseal]},
-	KindPutReferences:           {"put_references", wire.EighthLevel, always, made[PutReferences]}, // applications may trust the one before
-	KindRotateRefresh:           {"rotate_refresh", wire.EighthLevel, never, made[RotateRefresh]},  // only the ledger judges these tokens
-	KindPutBrand:                {"put_brand", wire.EighthLevel, never, made[PutBrand]},
+var table = [...]kindInfo{
+	KindRaiseLevel:              {"raise_level", wire.FirstLevel, never, newPayload[RaiseLevel]},
+	KindCreateOrganization:      {"create_organization", wire.FirstLevel, never, newPayload[CreateOrganization]},
+	KindUpdateOrganization:      {"update_organization", wire.FirstLevel, always, newPayload[UpdateOrganization]}, // paused, another plan, stricter sign-in
+	KindDeleteOrganization:      {"delete_organization", wire.FirstLevel, always, newPayload[DeleteOrganization]},
+	KindCreateToken:             {"create_token", wire.FirstLevel, always, newPayload[CreateToken]}, // it may replace the only one
+	KindRevokeToken:             {"revoke_token", wire.FirstLevel, always, newPayload[RevokeToken]},
+	KindPutConnection:           {"put_connection", wire.FirstLevel, always, newPayload[PutConnection]},
+	KindDeleteConnection:        {"delete_connection", wire.FirstLevel, always, newPayload[DeleteConnection]},
+	KindCreateUser:              {"create_user", wire.FirstLevel, never, newPayload[CreateUser]},
+	KindReplaceUser:             {"replace_user", wire.FirstLevel, deactivatesOrAdopts, newPayload[ReplaceUser]},
+	KindDeleteUser:              {"delete_user", wire.FirstLevel, always, newPayload[DeleteUser]},
+	KindCreateGroup:             {"create_group", wire.FirstLevel, never, newPayload[CreateGroup]},
+	KindUpdateGroup:             {"update_group", wire.FirstLevel, removesMembers, newPayload[UpdateGroup]},
+	KindDeleteGroup:             {"delete_group", wire.FirstLevel, always, newPayload[DeleteGroup]},
+	KindOpenSession:             {"open_session", wire.FirstLevel, never, newPayload[OpenSession]},
+	KindCloseSession:            {"close_session", wire.FirstLevel, always, newPayload[CloseSession]},
+	KindPutSettings:             {"put_settings", wire.FirstLevel, always, newPayload[PutSettings]}, // the plans' features
+	KindCreateSCIMClient:        {"create_client", wire.FirstLevel, never, newPayload[CreateSCIMClient]},
+	KindDeleteSCIMClient:        {"delete_client", wire.FirstLevel, always, newPayload[DeleteSCIMClient]},
+	KindTouchTokens:             {"touch_tokens", wire.FirstLevel, never, newPayload[TouchTokens]},
+	KindPutSchema:               {"put_schema", wire.FirstLevel, never, newPayload[PutSchema]},
+	KindDeleteSchema:            {"delete_schema", wire.FirstLevel, never, newPayload[DeleteSchema]},
+	KindStageMembers:            {"stage_members", wire.FirstLevel, never, newPayload[StageMembers]},
+	KindAppendSyncLog:           {"append_sync_log", wire.FirstLevel, never, newPayload[AppendSyncLog]},
+	KindMarkNotified:            {"mark_notified", wire.FirstLevel, never, newPayload[MarkNotified]},
+	KindRestoreUser:             {"restore_user", wire.FirstLevel, never, newPayload[RestoreUser]},
+	KindEraseUser:               {"erase_user", wire.FirstLevel, always, newPayload[EraseUser]},
+	KindConvertUsers:            {"convert_users", wire.FirstLevel, always, newPayload[ConvertUsers]},
+	KindRenameUsers:             {"rename_users", wire.FirstLevel, never, newPayload[RenameUsers]},
+	KindPutConnectionRequest:    {"put_request", wire.SecondLevel, never, newPayload[PutConnectionRequest]},
+	KindStepConnectionRequest:   {"step_request", wire.SecondLevel, always, newPayload[StepConnectionRequest]}, // it may disable a connection or replace its settings
+	KindDeleteConnectionRequest: {"delete_request", wire.SecondLevel, never, newPayload[DeleteConnectionRequest]},
+	KindPutDomain:               {"put_domain", wire.SecondLevel, never, newPayload[PutDomain]},
+	KindCheckDomain:             {"look_domain", wire.SecondLevel, never, newPayload[CheckDomain]},
+	KindDeleteDomain:            {"delete_domain", wire.SecondLevel, always, newPayload[DeleteDomain]},
+	KindEndSessions:             {"end_sessions", wire.SecondLevel, always, newPayload[EndSessions]},
+	KindTouchSessions:           {"touch_sessions", wire.SecondLevel, never, newPayload[TouchSessions]},
+	KindCountAttempt:            {"count_attempt", wire.SecondLevel, never, newPayload[CountAttempt]},
+	KindPutPasskey:              {"put_passkey", wire.SecondLevel, never, newPayload[PutPasskey]},
+	KindDeletePasskey:           {"delete_passkey", wire.SecondLevel, always, newPayload[DeletePasskey]},
+	KindPutRecovery:             {"put_recovery", wire.SecondLevel, always, newPayload[PutRecovery]}, // the codes before end
+	KindOpenLocalSession:        {"open_local_session", wire.SecondLevel, never, newPayload[OpenLocalSession]},
+	KindDeleteLink:              {"delete_link", wire.SecondLevel, always, newPayload[DeleteLink]},
+	KindPutProvider:             {"put_provider", wire.SecondLevel, never, newPayload[PutProvider]},
+	KindPutSigningKey:           {"put_signing_key", wire.SecondLevel, never, newPayload[PutSigningKey]},
+	KindPutApplication:          {"put_application", wire.SecondLevel, always, newPayload[PutApplication]},
+	KindDeleteApplication:       {"delete_application", wire.SecondLevel, always, newPayload[DeleteApplication]},
+	KindJoinSession:             {"join_session", wire.SecondLevel, never, newPayload[JoinSession]},
+	KindAckMessages:             {"finish_errands", wire.SecondLevel, never, newPayload[AckMessages]},
+	KindRemindSecret:            {"remind_secret", wire.SecondLevel, never, newPayload[RemindSecret]},
+	KindDeleteCredentials:       {"delete_credentials", wire.SecondLevel, always, newPayload[DeleteCredentials]},
+	KindPutSetupLink:            {"put_setup_link", wire.SecondLevel, never, newPayload[PutSetupLink]},
+	KindRecordRefusals:          {"record_refusals", wire.SecondLevel, never, newPayload[RecordRefusals]},
+	KindOfferAlgorithm:          {"offer_algorithm", wire.SecondLevel, never, newPayload[OfferAlgorithm]},
+	KindPinAlgorithm:            {"pin_algorithm", wire.SecondLevel, never, newPayload[PinAlgorithm]},
+	KindPutRole:                 {"put_role", wire.FourthLevel, never, newPayload[PutRole]},
+	KindDeleteRole:              {"delete_role", wire.FourthLevel, never, newPayload[DeleteRole]},
+	KindPutTeam:                 {"put_team", wire.FourthLevel, never, newPayload[PutTeam]},
+	KindDeleteTeam:              {"delete_team", wire.FourthLevel, always, newPayload[DeleteTeam]},
+	KindChangeGrants:            {"change_grants", wire.FourthLevel, always, newPayload[ChangeGrants]}, // an override may be one down
+	KindPutAccess:               {"put_access", wire.FourthLevel, always, newPayload[PutAccess]},
+	KindRestoreLoss:             {"restore_loss", wire.FourthLevel, never, newPayload[RestoreLoss]},
+	KindEndRestored:             {"end_restored", wire.FourthLevel, always, newPayload[EndRestored]},
+	KindSendInvitation:          {"send_invitation", wire.FourthLevel, never, newPayload[SendInvitation]},
+	KindPutPhone:                {"put_phone", wire.FourthLevel, always, newPayload[PutPhone]}, // applications may trust the number before
+	KindConfirmPhone:            {"confirm_phone", wire.FourthLevel, never, newPayload[ConfirmPhone]},
+	KindMoveRoot:                {"move_root", wire.FourthLevel, always, newPayload[MoveRoot]}, // the root user's sessions end
+	KindStepProvisioning:        {"step_scim", wire.FourthLevel, disablesSCIM, newPayload[StepProvisioning]},
+	KindCreateKey:               {"create_key", wire.FifthLevel, never, newPayload[CreateKey]},
+	KindOpenKey:                 {"open_key", wire.FifthLevel, never, newPayload[OpenKey]},
+	KindDeleteKey:               {"delete_key", wire.FifthLevel, always, newPayload[DeleteKey]},
+	KindNoteBackup:              {"note_backup", wire.FifthLevel, never, newPayload[NoteBackup]},
+	KindMoveUser:                {"move_user", wire.FifthLevel, always, newPayload[MoveUser]}, // the address before signs in no more
+	KindPutWebhook:              {"put_webhook", wire.FifthLevel, never, newPayload[PutWebhook]},
+	KindDeleteWebhook:           {"delete_webhook", wire.FifthLevel, never, newPayload[DeleteWebhook]},
+	KindAckWebhook:              {"ack_webhook", wire.FifthLevel, never, newPayload[AckWebhook]},
+	KindNoteNodes:               {"note_nodes", wire.SixthLevel, never, newPayload[NoteNodes]},
+	KindRemoveNode:              {"remove_node", wire.SixthLevel, always, newPayload[RemoveNode]}, // its certificate opens nothing any more
+	KindAllowNode:               {"allow_node", wire.SixthLevel, never, newPayload[AllowNode]},
+	KindEndQuiet:                {"end_quiet", wire.SixthLevel, never, newPayload[EndQuiet]},
+	KindStepMove:                {"step_move", wire.SeventhLevel, always, newPayload[StepMove]},
+	KindNoteArchive:             {"note_archive", wire.SeventhLevel, never, newPayload[NoteArchive]},
+	KindStagePart:               {"stage_part", wire.SeventhLevel, never, newPayload[StagePart]},
+	KindDropParts:               {"drop_parts", wire.SeventhLevel, never, newPayload[DropParts]},
+	KindArrive:                  {"arrive", wire.SeventhLevel, always, newPayload[Arrive]}, // keys that it left here before end
+	KindReseal:                  {"reseal", wire.SeventhLevel, never, newPayload[Reseal]},
+	KindPutReferences:           {"put_references", wire.EighthLevel, always, newPayload[PutReferences]}, // applications may trust the one before
+	KindRotateRefresh:           {"rotate_refresh", wire.EighthLevel, never, newPayload[RotateRefresh]},  // only the ledger judges these tokens
+	KindPutBrand:                {"put_brand", wire.EighthLevel, never, newPayload[PutBrand]},
 
-	KindImport:      {"import", wire.EighthLevel, always, made[Import]}, // as some of its steps
-	KindPutSCIMID:   {"put_scim_id", wire.EighthLevel, never, made[PutSCIMID]},
-	KindPutSCIMPath: {"put_scim_path", wire.EighthLevel, always, made[PutSCIMPath]}, // the path before is served no more
-	KindPutLink:     {"put_link", wire.EighthLevel, never, made[PutLink]},
+	KindImport:      {"import", wire.EighthLevel, always, newPayload[Import]}, // as some of its steps
+	KindPutSCIMID:   {"put_scim_id", wire.EighthLevel, never, newPayload[PutSCIMID]},
+	KindPutSCIMPath: {"put_scim_path", wire.EighthLevel, always, newPayload[PutSCIMPath]}, // the path before is served no more
+	KindPutLink:     {"put_link", wire.EighthLevel, never, newPayload[PutLink]},
 
-	KindKeepNode: {"keep_node", wire.NinthLevel, never, made[KeepNode]},
+	KindKeepNode: {"keep_node", wire.NinthLevel, never, newPayload[KeepNode]},
 
-	KindFreezeOrganization: {"freeze_organization", wire.TenthLevel, never, made[FreezeOrganization]},
+	KindFreezeOrganization: {"freeze_organization", wire.TenthLevel, never, newPayload[FreezeOrganization]},
 }
 
 // Kinds lists every known kind.

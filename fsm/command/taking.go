@@ -2,17 +2,17 @@ package command
 
 import "domicile/fsm/directory"
 
-// TakesAway reports whether a command may end an access that somebody has: a session, a token, a connection, a membership. Its
+// RevokesAccess reports whether a command may end an access that somebody has: a session, a token, a connection, a membership. Its
 // answer then waits until no node can grant that access any more; other answers wait for nobody.
-func (c *Command) TakesAway() bool { return table[c.Payload.Kind()].takes(c.Payload) }
+func (c *Command) RevokesAccess() bool { return table[c.Payload.Kind()].revokes(c.Payload) }
 
 func always(Payload) bool { return true }
 func never(Payload) bool  { return false }
 
-// deactivates includes a takeover, which may end links and their sessions.
-func deactivates(p Payload) bool { return !p.(*ReplaceUser).Active || p.(*ReplaceUser).Adopt }
+// deactivatesOrAdopts includes a takeover, which may end links and their sessions.
+func deactivatesOrAdopts(p Payload) bool { return !p.(*ReplaceUser).Active || p.(*ReplaceUser).Adopt }
 
-func turnsOff(p Payload) bool { return p.(*StepProvisioning).To == directory.SCIMOff }
+func disablesSCIM(p Payload) bool { return p.(*StepProvisioning).To == directory.SCIMOff }
 
 func removesMembers(p Payload) bool {
 	update := p.(*UpdateGroup)

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// keeping are the kinds that never end an access that somebody has. A new kind belongs here, or takes something by its row in table.go.
-var keeping = []command.Kind{
+// nonRevokingKinds are the kinds that never end an access that somebody has. A new kind belongs here, or takes something by its row in table.go.
+var nonRevokingKinds = []command.Kind{
 	command.KindRaiseLevel, command.KindCreateOrganization, command.KindCreateUser, command.KindCreateGroup, command.KindOpenSession,
 	command.KindCreateSCIMClient, command.KindTouchTokens, command.KindPutSchema, command.KindDeleteSchema, command.KindStageMembers,
 	command.KindAppendSyncLog, command.KindMarkNotified, command.KindRestoreUser, command.KindRenameUsers, command.KindPutConnectionRequest,
@@ -26,16 +26,16 @@ var keeping = []command.Kind{
 	command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindReseal,
 }
 
-func TestCommand_TakesAway(t *testing.T) {
-	taking := make(map[command.Kind]bool)
+func TestCommand_RevokesAccess(t *testing.T) {
+	revokes := make(map[command.Kind]bool)
 	for _, p := range samples() {
-		c := sample(p)
-		taking[p.Kind()] = taking[p.Kind()] || c.TakesAway()
+		c := sampleCommand(p)
+		revokes[p.Kind()] = revokes[p.Kind()] || c.RevokesAccess()
 	}
-	taking[command.KindReplaceUser] = true // the sample is active, see below
+	revokes[command.KindReplaceUser] = true // the sample is active, see below
 	for _, kind := range command.Kinds() {
-		if taking[kind] == slices.Contains(keeping, kind) {
-			t.Errorf("%s: takes away is %t; say in table.go whether it may end an access", kind, taking[kind])
+		if revokes[kind] == slices.Contains(nonRevokingKinds, kind) {
+			t.Errorf("%s: takes away is %t; say in table.go whether it may end an access", kind, revokes[kind])
 		}
 	}
 	for _, c := range []struct {
@@ -50,7 +50,7 @@ func TestCommand_TakesAway(t *testing.T) {
 		{"a member less", &command.UpdateGroup{Mode: command.MembersDelta, Remove: []directory.ResourceID{"a"}}, true},
 		{"other members", &command.UpdateGroup{Mode: command.MembersReplace}, true},
 	} {
-		if got := (&command.Command{Payload: c.payload}).TakesAway(); got != c.want {
+		if got := (&command.Command{Payload: c.payload}).RevokesAccess(); got != c.want {
 			t.Errorf("%s: takes away is %t", c.name, got)
 		}
 	}

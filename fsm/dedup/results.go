@@ -20,7 +20,7 @@ type Results struct {
 	rows  []Result
 	first int              // how many rows have left since the beginning
 	index map[[16]byte]int // id → position counted from the beginning; the writer's only
-	most  int              // the most rows since index was made, which is as large ever since; the writer's only
+	peak  int              // the most rows since index was made, which is as large ever since; the writer's only
 }
 
 // Freeze returns a copy for a view: its rows stay as they are while the writer appends.
@@ -44,11 +44,11 @@ func (l *Results) Add(row Result) {
 	}
 	l.index[row.ID] = l.first + len(l.rows)
 	l.rows = append(l.rows, row)
-	l.most = max(l.most, len(l.rows))
+	l.peak = max(l.peak, len(l.rows))
 }
 
-// Forget drops rows from the head while their deadline is before now, at most limit of them.
-func (l *Results) Forget(now directory.Time, limit int) {
+// DropExpired drops rows from the head while their deadline is before now, at most limit of them.
+func (l *Results) DropExpired(now directory.Time, limit int) {
 	n := 0
 	for n < len(l.rows) && n < limit && l.rows[n].Deadline < now {
 		delete(l.index, l.rows[n].ID)
@@ -56,7 +56,7 @@ func (l *Results) Forget(now directory.Time, limit int) {
 	}
 	l.rows = l.rows[n:]
 	l.first += n
-	if l.most > 1024 && len(l.rows) < l.most/16 {
+	if l.peak > 1024 && len(l.rows) < l.peak/16 {
 		l.shrink()
 	}
 }
@@ -71,5 +71,5 @@ func (l *Results) shrink() {
 	for i := range l.rows {
 		l.index[l.rows[i].ID] = l.first + i
 	}
-	l.most = len(l.rows)
+	l.peak = len(l.rows)
 }

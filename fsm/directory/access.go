@@ -7,18 +7,18 @@ import (
 
 // Access is what somebody may do, as it follows from the facts at one moment.
 type Access struct {
-	Role  RoleID       // the highest of the ranked ones; empty: none, because the person is deactivated
-	Roles []RoleID     // that the operator added, by id
-	Teams []TeamAccess // as they were found: by groups, oldest first, then by hand
-	Why   []Reason     // of the roles
+	Role    RoleID       // the highest of the ranked ones; empty: none, because the person is deactivated
+	Roles   []RoleID     // that the operator added, by id
+	Teams   []TeamAccess // as they were found: by groups, oldest first, then by hand
+	Reasons []Reason     // of the roles
 }
 
 // TeamAccess is somebody's place in a team.
 type TeamAccess struct {
-	ID   TeamID
-	Name string
-	Role RoleID
-	Why  []Reason
+	ID      TeamID
+	Name    string
+	Role    RoleID
+	Reasons []Reason
 }
 
 // ReasonKind says which kind of fact gives an access.
@@ -52,125 +52,125 @@ type Membership struct {
 type Facts interface {
 	MembershipsOf(user Number) iter.Seq[Membership]
 	GrantsOf(user Number) iter.Seq[*Grant]
-	KeptTeam(id TeamID) (*Team, bool)
+	StoredTeam(id TeamID) (*Team, bool)
 	GroupOfTeam(id TeamID) (*Group, bool)
 }
 
 // Derive returns what a person may do. It is the one place that knows: tokens, lists, previews and explanations ask it. Reasons come in
 // the order in which they were found: groups, then grants.
 func Derive(rules *Rules, facts Facts, user *User, now Time) Access {
-	return new(Room).Derive(rules, facts, user, now)
+	return new(Deriver).Derive(rules, facts, user, now)
 }
 
-// Room is memory in which one person after the other is derived.
-type Room struct{ last deriving }
+// Deriver is memory in which one person after the other is derived.
+type Deriver struct{ builder accessBuilder }
 
 // Derive is the function of this name. What it returns is valid until the next call.
-func (r *Room) Derive(rules *Rules, facts Facts, user *User, now Time) Access {
+func (d *Deriver) Derive(rules *Rules, facts Facts, user *User, now Time) Access {
 	if !user.Active {
 		return Access{}
 	}
-	a := &r.last
-	*a = deriving{
-		rules: rules, facts: facts, overrides: a.overrides[:0], reasons: a.reasons[:0],
-		Access: Access{Roles: a.Roles[:0], Teams: a.Teams[:0], Why: a.Why[:0]},
+	a := &d.builder
+	*a = accessBuilder{
+		rules: rules, facts: facts, overrides: a.overrides[:0], reasonBuf: a.reasonBuf[:0],
+		Access: Access{Roles: a.Roles[:0], Teams: a.Teams[:0], Reasons: a.Reasons[:0]},
 	}
-	a.role(Reason{Kind: ReasonDefault, Role: rules.DefaultRole()})
+	a.addRole(Reason{Kind: ReasonDefault, Role: rules.DefaultRole()})
 	if user.Source == SourceRoot {
-		a.role(Reason{Kind: ReasonRoot, Role: RoleOwner})
+		a.addRole(Reason{Kind: ReasonRoot, Role: RoleOwner})
 	}
-	if rules.Provisions(user) && !rules.settings.Waiting {
+	if rules.GroupsApplyTo(user) && !rules.settings.Waiting {
 		for membership := range facts.MembershipsOf(user.Number) {
-			a.group(membership)
+			a.addGroup(membership)
 		}
 	}
 	for grant := range facts.GrantsOf(user.Number) {
 		if !grant.Expired(now) {
-			a.grant(grant)
+			a.addGrant(grant)
 		}
 	}
-	return a.done()
+	return a.finish()
 }
 
-// deriving is an Access on its way.
-type deriving struct {
+// accessBuilder is an Access on its way.
+type accessBuilder struct {
 	rules *Rules
 	facts Facts
 	Access
 	overrides []*Grant
-	reasons   []Reason // room for the first reason of each team, so that most people take few allocations
+	reasonBuf []Reason // room for the first reason of each team, so that most people take few allocations
 }
 
-func (a *deriving) role(why Reason) {
-	if why.Role.Rank() > 0 {
-		a.Role = highest(a.Role, why.Role)
-	} else if !slices.Contains(a.Roles, why.Role) {
-		a.Roles = append(a.Roles, why.Role)
+func (a *accessBuilder) addRole(reason Reason) {
+	if reason.Role.Rank() > 0 {
+		a.Role = higherRole(a.Role, reason.Role)
+	} else if !slices.Contains(a.Roles, reason.Role) {
+		a.Roles = append(a.Roles, reason.Role)
 	}
-	a.Why = append(a.Why, why)
+	a.Reasons = append(a.Reasons, reason)
 }
 
-func (a *deriving) team(id TeamID, name string, why Reason) {
+func (a *accessBuilder) addTeam(id TeamID, name string, reason Reason) {
 	if i := slices.IndexFunc(a.Teams, func(t TeamAccess) bool { return t.ID == id }); i >= 0 {
-		a.Teams[i].Role = highest(a.Teams[i].Role, why.Role)
-		a.Teams[i].Why = append(a.Teams[i].Why, why)
+		a.Teams[i].Role = higherRole(a.Teams[i].Role, reason.Role)
+		a.Teams[i].Reasons = append(a.Teams[i].Reasons, reason)
 		return
 	}
-	if len(a.reasons) == cap(a.reasons) {
-		a.reasons = make([]Reason, 0, max(12, len(a.Teams)))
-		a.Teams = slices.Grow(a.Teams, cap(a.reasons))
+	if len(a.reasonBuf) == cap(a.reasonBuf) {
+		a.reasonBuf = make([]Reason, 0, max(12, len(a.Teams)))
+		a.Teams = slices.Grow(a.Teams, cap(a.reasonBuf))
 	}
-	n := len(a.reasons)
-	a.reasons = append(a.reasons, why)
-	a.Teams = append(a.Teams, TeamAccess{ID: id, Name: name, Role: why.Role, Why: a.reasons[n : n+1 : n+1]})
+	n := len(a.reasonBuf)
+	a.reasonBuf = append(a.reasonBuf, reason)
+	a.Teams = append(a.Teams, TeamAccess{ID: id, Name: name, Role: reason.Role, Reasons: a.reasonBuf[n : n+1 : n+1]})
 }
 
-// kept adds a place in a team that is kept. While a group makes it, it has the group's name.
-func (a *deriving) kept(id TeamID, why Reason) {
-	team, ok := a.facts.KeptTeam(id)
+// addStoredTeam adds a place in a team that is kept. While a group makes it, it has the group's name.
+func (a *accessBuilder) addStoredTeam(id TeamID, reason Reason) {
+	team, ok := a.facts.StoredTeam(id)
 	if !ok {
 		return
 	}
 	name := team.Name
-	if group, ok := a.facts.GroupOfTeam(id); ok && a.rules.Makes(group) {
+	if group, ok := a.facts.GroupOfTeam(id); ok && a.rules.HasAutoTeam(group) {
 		name = group.DisplayName
 	}
-	a.team(id, name, why)
+	a.addTeam(id, name, reason)
 }
 
-// group adds what a group of the identity provider's leads to.
-func (a *deriving) group(m Membership) {
-	leads := a.rules.LeadsTo(m.Group)
-	for _, role := range leads.Roles {
-		a.role(Reason{Kind: ReasonGroup, Role: role, Membership: m})
+// addGroup adds what a group of the identity provider's leads to.
+func (a *accessBuilder) addGroup(m Membership) {
+	targets := a.rules.TargetsOf(m.Group)
+	for _, role := range targets.Roles {
+		a.addRole(Reason{Kind: ReasonGroup, Role: role, Membership: m})
 	}
-	for _, mapping := range leads.Teams {
-		why := Reason{Kind: ReasonGroup, Role: mapping.Role, Membership: m}
+	for _, mapping := range targets.Teams {
+		reason := Reason{Kind: ReasonGroup, Role: mapping.Role, Membership: m}
 		if a.rules.settings.Mode == AccessAuto {
-			a.team(mapping.Team, m.Group.DisplayName, why)
+			a.addTeam(mapping.Team, m.Group.DisplayName, reason)
 		} else {
-			a.kept(mapping.Team, why)
+			a.addStoredTeam(mapping.Team, reason)
 		}
 	}
 }
 
-// grant adds what was given by hand. Overrides wait until all sources of a team are known.
-func (a *deriving) grant(g *Grant) {
+// addGrant adds what was given by hand. Overrides wait until all sources of a team are known.
+func (a *accessBuilder) addGrant(g *Grant) {
 	switch {
 	case g.Team == "":
-		a.role(Reason{Kind: ReasonGrant, Role: g.Role, Grant: g})
+		a.addRole(Reason{Kind: ReasonGrant, Role: g.Role, Grant: g})
 	case g.Override:
 		a.overrides = append(a.overrides, g)
 	default:
-		a.kept(g.Team, Reason{Kind: ReasonGrant, Role: g.Role, Grant: g})
+		a.addStoredTeam(g.Team, Reason{Kind: ReasonGrant, Role: g.Role, Grant: g})
 	}
 }
 
-func (a *deriving) done() Access {
+func (a *accessBuilder) finish() Access {
 	for _, override := range a.overrides {
 		if i := slices.IndexFunc(a.Teams, func(t TeamAccess) bool { return t.ID == override.Team }); i >= 0 {
 			a.Teams[i].Role = override.Role
-			a.Teams[i].Why = append(a.Teams[i].Why, Reason{Kind: ReasonOverride, Role: override.Role, Grant: override})
+			a.Teams[i].Reasons = append(a.Teams[i].Reasons, Reason{Kind: ReasonOverride, Role: override.Role, Grant: override})
 		}
 	}
 	slices.Sort(a.Roles)

@@ -78,35 +78,35 @@ const (
 	MaxAccessVersions = 20 // that may be put back
 )
 
-// InForce returns the rules of the mode in force.
-func (s *AccessSettings) InForce() *AccessRules {
+// ActiveRules returns the rules of the mode in force.
+func (s *AccessSettings) ActiveRules() *AccessRules {
 	if s.Mode == AccessManual {
 		return &s.Manual
 	}
 	return &s.Auto
 }
 
-// LeadTo reports whether groups lead to a team in Manual mode, which need not be in force.
-func (s *AccessSettings) LeadTo(team TeamID) bool {
+// MapsToTeam reports whether groups lead to a team in Manual mode, which need not be in force.
+func (s *AccessSettings) MapsToTeam(team TeamID) bool {
 	return slices.ContainsFunc(s.Manual.Teams, func(m GroupTeam) bool { return m.Team == team })
 }
 
-// Mentions reports whether rules are about a group, in either mode.
-func (s *AccessSettings) Mentions(group ResourceID) bool {
-	about := func(r *AccessRules) bool {
+// ReferencesGroup reports whether rules are about a group, in either mode.
+func (s *AccessSettings) ReferencesGroup(group ResourceID) bool {
+	references := func(r *AccessRules) bool {
 		return slices.ContainsFunc(r.Roles, func(m GroupRole) bool { return m.Group == group }) ||
 			slices.ContainsFunc(r.Teams, func(m GroupTeam) bool { return m.Group == group })
 	}
-	return about(&s.Auto) || about(&s.Manual)
+	return references(&s.Auto) || references(&s.Manual)
 }
 
-// Same reports whether two settings choose the same. Actor, time and version do not count.
-func (s *AccessSettings) Same(other *AccessSettings) bool {
+// Equivalent reports whether two settings choose the same. Actor, time and version do not count.
+func (s *AccessSettings) Equivalent(other *AccessSettings) bool {
 	return s.Mode == other.Mode && s.Waiting == other.Waiting && s.OwnerByGroup == other.OwnerByGroup &&
-		s.Guard.InForce() == other.Guard.InForce() && s.Auto.same(&other.Auto) && s.Manual.same(&other.Manual)
+		s.Guard.WithDefaults() == other.Guard.WithDefaults() && s.Auto.equivalent(&other.Auto) && s.Manual.equivalent(&other.Manual)
 }
 
-func (r *AccessRules) same(other *AccessRules) bool {
+func (r *AccessRules) equivalent(other *AccessRules) bool {
 	return r.defaultRole() == other.defaultRole() && r.teamRole() == other.teamRole() && slices.Equal(r.Roles, other.Roles) &&
 		slices.Equal(r.Filter, other.Filter) && slices.Equal(r.Teams, other.Teams)
 }
@@ -120,11 +120,11 @@ func (s *AccessSettings) Validate() error {
 	if !s.Mode.Valid() {
 		return Errorf(KindInvalid, "mode", "mode must be auto or manual")
 	}
-	for _, one := range []struct {
+	for _, entry := range []struct {
 		mode  string
 		rules *AccessRules
 	}{{"auto", &s.Auto}, {"manual", &s.Manual}} {
-		if err := one.rules.validate(one.mode, s.OwnerByGroup); err != nil {
+		if err := entry.rules.validate(entry.mode, s.OwnerByGroup); err != nil {
 			return err
 		}
 	}
@@ -144,11 +144,11 @@ func (r *AccessRules) validate(mode string, ownerByGroup bool) error {
 			return Errorf(KindForbidden, field("roles"), "to make people owners by group, turn on “Groups can make people owners” (owner_by_group) first")
 		}
 	}
-	if r.TeamRole != "" && !r.TeamRole.InTeam() {
+	if r.TeamRole != "" && !r.TeamRole.IsTeamRole() {
 		return Errorf(KindInvalid, field("team_role"), "the role in a team is member or administrator")
 	}
 	for _, mapping := range r.Teams {
-		if !mapping.Role.InTeam() {
+		if !mapping.Role.IsTeamRole() {
 			return Errorf(KindInvalid, field("teams"), "the role in a team is member or administrator")
 		}
 	}
@@ -171,18 +171,18 @@ func (r *AccessRules) validateFilter(field string) error {
 	return nil
 }
 
-// FilterText is the filter for people, in one line: the first names of a long one.
-func (r *AccessRules) FilterText() string {
-	const shown, length = 3, 200
-	text := strings.Join(r.Filter[:min(len(r.Filter), shown)], ", ")
-	if len(r.Filter) > shown {
+// FilterSummary is the filter for people, in one line: the first names of a long one.
+func (r *AccessRules) FilterSummary() string {
+	const maxNames, maxLength = 3, 200
+	text := strings.Join(r.Filter[:min(len(r.Filter), maxNames)], ", ")
+	if len(r.Filter) > maxNames {
 		text += ", …"
 	}
-	return Cut(text, length)
+	return Truncate(text, maxLength)
 }
 
-// matches reports whether a folded name is a pattern in which * stands for any text.
-func matches(pattern, name string) bool {
+// matchPattern reports whether a folded name is a pattern in which * stands for any text.
+func matchPattern(pattern, name string) bool {
 	first, rest, star := strings.Cut(pattern, "*")
 	if !star {
 		return pattern == name

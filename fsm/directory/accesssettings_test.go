@@ -6,27 +6,27 @@ import (
 )
 
 // Settings that differ in anything that a person chooses are not the same: a change of it alone must be kept. A new field needs a sample here.
-func TestAccessSettings_Same(t *testing.T) {
-	chosen := AccessSettings{
+func TestAccessSettings_EquivalentComparesAllFields(t *testing.T) {
+	settings := AccessSettings{
 		Mode: AccessManual, Waiting: true, OwnerByGroup: true, Guard: Guard{People: 3, Percent: 4, Window: 5},
 		Auto: AccessRules{Filter: []string{"eng-*"}}, Manual: AccessRules{Teams: []GroupTeam{{"group", "team", RoleMember}}},
 		Actor: "operator", Modified: 6, Version: 7,
 	}
-	notChosen := map[string]bool{"Actor": true, "Modified": true, "Version": true}
+	ignored := map[string]bool{"Actor": true, "Modified": true, "Version": true}
 	all := reflect.TypeFor[AccessSettings]()
 	for i := range all.NumField() {
 		name := all.Field(i).Name
 		var other AccessSettings
-		sample := reflect.ValueOf(chosen).Field(i)
+		sample := reflect.ValueOf(settings).Field(i)
 		if sample.IsZero() {
 			t.Errorf("the sample has no %s", name)
 		}
 		reflect.ValueOf(&other).Elem().Field(i).Set(sample)
-		if same := new(AccessSettings).Same(&other); same != notChosen[name] {
+		if same := new(AccessSettings).Equivalent(&other); same != ignored[name] {
 			t.Errorf("with another %s: same is %t", name, same)
 		}
 	}
-	if written := (&AccessSettings{Guard: DefaultGuard}); !written.Same(new(AccessSettings)) {
+	if explicit := (&AccessSettings{Guard: DefaultGuard}); !explicit.Equivalent(new(AccessSettings)) {
 		t.Error("the default guard, written out, is another choice than none")
 	}
 }

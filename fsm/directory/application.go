@@ -38,11 +38,11 @@ const (
 	MaxDescription = 300
 )
 
-// Public reports whether the application has no secret.
-func (a *Application) Public() bool { return a.SecretHash == Hash{} }
+// IsPublic reports whether the application has no secret.
+func (a *Application) IsPublic() bool { return a.SecretHash == Hash{} }
 
-// Rotating reports whether the secret before is still good beside the present one.
-func (a *Application) Rotating() bool { return a.PreviousHash != Hash{} }
+// IsRotating reports whether the secret before is still good beside the present one.
+func (a *Application) IsRotating() bool { return a.PreviousHash != Hash{} }
 
 // KeyUse returns the use of the keys that sign for the application.
 func (a *Application) KeyUse() KeyUse {
@@ -54,22 +54,22 @@ func (a *Application) KeyUse() KeyUse {
 
 // Validate checks the fields that a person chose.
 func (a *Application) Validate() error {
-	if err := a.Fits(); err != nil {
+	if err := a.ValidateForLedger(); err != nil {
 		return err
 	}
-	if err := validateRedirects("redirect_uris", a.RedirectURIs, a.validateReturn); err != nil {
+	if err := validateRedirects("redirect_uris", a.RedirectURIs, a.validateAppRedirect); err != nil {
 		return err
 	}
-	if err := validateRedirects("post_logout_redirect_uris", a.LogoutURIs, a.validateReturn); err != nil {
+	if err := validateRedirects("post_logout_redirect_uris", a.LogoutURIs, a.validateAppRedirect); err != nil {
 		return err
 	}
-	for _, one := range []struct{ field, uri string }{
+	for _, entry := range []struct{ field, uri string }{
 		{"backchannel_logout_uri", a.BackChannelURI}, {"initiate_login_uri", a.InitiateURI},
 	} {
-		if one.uri == "" {
+		if entry.uri == "" {
 			continue
 		}
-		if err := validateRedirect(one.field, one.uri); err != nil {
+		if err := validateRedirect(entry.field, entry.uri); err != nil {
 			return err
 		}
 	}
@@ -79,8 +79,8 @@ func (a *Application) Validate() error {
 	return nil
 }
 
-// Fits is Validate as the ledger can repeat it: without reading web addresses, which toolchains do differently.
-func (a *Application) Fits() error {
+// ValidateForLedger is Validate as the ledger can repeat it: without reading web addresses, which toolchains do differently.
+func (a *Application) ValidateForLedger() error {
 	if a.Name == "" || len(a.Name) > maxNameLength {
 		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
 	}
@@ -93,19 +93,19 @@ func (a *Application) Fits() error {
 	if len(a.RedirectURIs) == 0 {
 		return Errorf(KindInvalid, "redirect_uris", "an application needs a redirect URI")
 	}
-	if err := boundRedirects("redirect_uris", a.RedirectURIs...); err != nil {
+	if err := validateRedirectLimits("redirect_uris", a.RedirectURIs...); err != nil {
 		return err
 	}
-	if err := boundRedirects("post_logout_redirect_uris", a.LogoutURIs...); err != nil {
+	if err := validateRedirectLimits("post_logout_redirect_uris", a.LogoutURIs...); err != nil {
 		return err
 	}
-	if err := boundRedirects("initiate_login_uri", a.InitiateURI); err != nil {
+	if err := validateRedirectLimits("initiate_login_uri", a.InitiateURI); err != nil {
 		return err
 	}
-	return boundRedirects("backchannel_logout_uri", a.BackChannelURI)
+	return validateRedirectLimits("backchannel_logout_uri", a.BackChannelURI)
 }
 
-func boundRedirects(field string, uris ...string) error {
+func validateRedirectLimits(field string, uris ...string) error {
 	if len(uris) > MaxRedirectURIs {
 		return Errorf(KindTooLarge, field, "at most %d addresses", MaxRedirectURIs)
 	}

@@ -14,7 +14,7 @@ func TestApplication_Validate(t *testing.T) {
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	if !good.Public() || (&directory.Application{SecretHash: directory.Hash{1}}).Public() {
+	if !good.IsPublic() || (&directory.Application{SecretHash: directory.Hash{1}}).IsPublic() {
 		t.Error("an application with a secret is public, or one without is not")
 	}
 	long := "https://portal.example/" + strings.Repeat("a", 2000)
@@ -38,7 +38,7 @@ func TestApplication_Validate(t *testing.T) {
 		a := good
 		c.change(&a)
 		wantError(t, name, a.Validate(), c.kind, c.field)
-		if err := a.Fits(); (err != nil) != c.ledger {
+		if err := a.ValidateForLedger(); (err != nil) != c.ledger {
 			t.Errorf("%s: the ledger says %v", name, err)
 		}
 	}

@@ -5,8 +5,8 @@ package directory
 const (
 	// MaxAttemptLimit bounds the tries that a key may allow.
 	MaxAttemptLimit = 100
-	// MaxAttemptLife bounds for how long tries are counted.
-	MaxAttemptLife = day
+	// MaxAttemptTTL bounds for how long tries are counted.
+	MaxAttemptTTL = day
 	// MaxAttempts bounds the keys that are counted at one time in a region; over it further keys are refused.
 	MaxAttempts = 100_000
 	// MaxAttemptCounts bounds the keys that one try counts for.

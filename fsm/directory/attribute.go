@@ -54,24 +54,24 @@ func ValidateAttributes(field string, names []string) error {
 	}
 	for _, name := range names {
 		urn := name[:max(0, strings.LastIndexByte(name, ':'))]
-		if name != CustomAttributes && !Lists(StandardAttributes(), name) && (!IsURN(urn) || isStandardURN(urn) || strings.HasSuffix(name, ":")) {
+		if name != CustomAttributes && !ListsAttribute(StandardAttributes(), name) && (!IsURN(urn) || isStandardURN(urn) || strings.HasSuffix(name, ":")) {
 			return Errorf(KindInvalid, field, "there is no attribute %q: choose among %s; or %s, or URN:name, for those of an organization's own schemas",
-				Cut(name, maxURNLength), strings.Join(StandardAttributes(), ", "), CustomAttributes)
+				Truncate(name, maxURNLength), strings.Join(StandardAttributes(), ", "), CustomAttributes)
 		}
 	}
 	return nil
 }
 
-// Lists reports whether a list names an attribute. Letter case does not matter, as in SCIM.
-func Lists(list []string, name string) bool {
+// ListsAttribute reports whether a list names an attribute. Letter case does not matter, as in SCIM.
+func ListsAttribute(list []string, name string) bool {
 	return slices.ContainsFunc(list, func(listed string) bool {
 		return len(listed) == len(name) && strings.EqualFold(listed, name) || listed == CustomAttributes && strings.Contains(name, ":")
 	})
 }
 
-// Overlaps reports whether a list and an item of another one have an attribute in common.
-func Overlaps(list []string, item string) bool {
-	return Lists(list, item) || slices.ContainsFunc(list, func(listed string) bool { return Lists([]string{item}, listed) })
+// AttributesOverlap reports whether a list and an item of another one have an attribute in common.
+func AttributesOverlap(list []string, item string) bool {
+	return ListsAttribute(list, item) || slices.ContainsFunc(list, func(listed string) bool { return ListsAttribute([]string{item}, listed) })
 }
 
 // Attributes are those of a person, as JSON, by name.
@@ -83,7 +83,7 @@ func (o *Organization) Disclose(user *User, list []string) (disclosed Attributes
 		return nil
 	}
 	for name, value := range user.AllAttributes() {
-		if Lists(list, name) && !Lists(o.Withheld, name) {
+		if ListsAttribute(list, name) && !ListsAttribute(o.Withheld, name) {
 			if disclosed == nil {
 				disclosed = make(Attributes)
 			}
@@ -96,15 +96,15 @@ func (o *Organization) Disclose(user *User, list []string) (disclosed Attributes
 // AllAttributes iterates over the names and JSON values of the attributes that a person has.
 func (u *User) AllAttributes() iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
-		locale, language := false, ""
-		for name, value := range members(u.Attributes.Text()) {
+		hasLocale, language := false, ""
+		for name, value := range jsonMembers(u.Attributes.Text()) {
 			for _, a := range standardAttributes {
 				if a.path[0] != name {
 					continue
 				}
-				found := below(value, a.path[1:])
+				found := valueAt(value, a.path[1:])
 				if a.name == "locale" {
-					found, locale = languageTag(found), true
+					found, hasLocale = languageTag(found), true
 				}
 				if found != "" && !yield(a.name, found) {
 					return
@@ -114,14 +114,14 @@ func (u *User) AllAttributes() iter.Seq2[string, string] {
 				language = languageTag(value)
 			}
 			if IsURN(name) && !isStandardURN(name) {
-				for attribute, found := range members(value) {
+				for attribute, found := range jsonMembers(value) {
 					if !yield(name+":"+attribute, found) {
 						return
 					}
 				}
 			}
 		}
-		if !locale && language != "" { // Entra ID sends only this
+		if !hasLocale && language != "" { // Entra ID sends only this
 			yield("locale", language)
 		}
 	}
@@ -139,32 +139,32 @@ func languageTag(value string) string {
 	return `"` + strings.ReplaceAll(tag, "_", "-") + `"`
 }
 
-// below returns what a path leads to in a JSON value; empty: nothing.
-func below(value string, path []string) string {
+// valueAt returns what a path leads to in a JSON value; empty: nothing.
+func valueAt(value string, path []string) string {
 	if len(path) == 0 {
 		return value
 	}
-	for name, inner := range members(value) {
+	for name, inner := range jsonMembers(value) {
 		if name == path[0] {
-			return below(inner, path[1:])
+			return valueAt(inner, path[1:])
 		}
 	}
 	return ""
 }
 
-// members iterates over the names and values of a JSON object as documents have it: without spaces, and without escapes in names.
-func members(object string) iter.Seq2[string, string] {
+// jsonMembers iterates over the names and values of a JSON object as documents have it: without spaces, and without escapes in names.
+func jsonMembers(object string) iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		if !strings.HasPrefix(object, "{") {
 			return
 		}
-		for at := 1; at < len(object) && object[at] == '"'; {
-			colon := textEnd(object, at)
+		for pos := 1; pos < len(object) && object[pos] == '"'; {
+			colon := stringEnd(object, pos)
 			end := valueEnd(object, colon+1)
-			if end >= len(object) || !yield(object[at+1:colon-1], object[colon+1:end]) {
+			if end >= len(object) || !yield(object[pos+1:colon-1], object[colon+1:end]) {
 				return
 			}
-			at = end + 1
+			pos = end + 1
 		}
 	}
 }
@@ -174,7 +174,7 @@ func valueEnd(s string, start int) int {
 	for depth, i := 0, start; i < len(s); i++ {
 		switch c := s[i]; {
 		case c == '"':
-			i = textEnd(s, i) - 1
+			i = stringEnd(s, i) - 1
 		case c == '{' || c == '[':
 			depth++
 		case depth == 0 && (c == ',' || c == '}'):

@@ -16,7 +16,7 @@ const (
 		`"urn:acme:hr":{"level":3,"skills":["go","a,b"],"desk":{"floor":2}}}`
 )
 
-func userWith(document string) *directory.User {
+func newUserWithDocument(document string) *directory.User {
 	return &directory.User{Attributes: directory.Pack(document)}
 }
 
@@ -30,7 +30,7 @@ func TestAllAttributes(t *testing.T) {
 		`{"userName":"title","preferredLanguage":"da, en;q=0.8"}`: {"locale": `"da"`},
 		`{}`: {},
 	} {
-		if got := maps.Collect(userWith(document).AllAttributes()); !maps.Equal(got, want) {
+		if got := maps.Collect(newUserWithDocument(document).AllAttributes()); !maps.Equal(got, want) {
 			t.Errorf("%s has %v, want %v", document, got, want)
 		}
 	}
@@ -47,7 +47,7 @@ func TestDisclose(t *testing.T) {
 		{[]string{"urn:acme:hr:level"}, []string{"custom"}, `null`},
 	} {
 		org := directory.Organization{OrganizationFields: directory.OrganizationFields{Withheld: c.withheld}}
-		if got, _ := json.Marshal(org.Disclose(userWith(ada), c.listed)); string(got) != c.want {
+		if got, _ := json.Marshal(org.Disclose(newUserWithDocument(ada), c.listed)); string(got) != c.want {
 			t.Errorf("%q without %q is %s, want %s", c.listed, c.withheld, got, c.want)
 		}
 	}
@@ -75,7 +75,7 @@ func FuzzAttributes(f *testing.F) {
 			compact, _ := json.Marshal(object)
 			document = string(compact)
 		}
-		for name, value := range userWith(document).AllAttributes() {
+		for name, value := range newUserWithDocument(document).AllAttributes() {
 			if canonical && !json.Valid([]byte(value)) {
 				t.Errorf("%s is %s", name, value)
 			}

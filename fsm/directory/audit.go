@@ -24,7 +24,7 @@ type AuditRow struct {
 // AuditChange is a value before and after. Both are empty where they are a secret, or were those of somebody who was erased.
 type AuditChange struct{ Field, Old, New string }
 
-// Events of the one row that stays of an organization that is gone, for RegionAuditLife.
+// Events of the one row that stays of an organization that is gone, for RegionAuditRetention.
 const (
 	AuditOrganizationMoved   = "organization.moved"
 	AuditOrganizationDeleted = "organization.deleted"
@@ -33,42 +33,42 @@ const (
 // Erased stands for the address of somebody who is gone for good.
 const Erased = "[erased]"
 
-// People returns whom the row tells something of that has to go with them: the id of the person that it is about, and e-mail addresses.
-func (r *AuditRow) People() (people []string) {
-	add := func(person string) {
-		if !slices.Contains(people, person) {
-			people = append(people, person)
+// PersonalIdentifiers returns whom the row tells something of that has to go with them: the id of the person that it is about, and e-mail addresses.
+func (r *AuditRow) PersonalIdentifiers() (identifiers []string) {
+	add := func(identifier string) {
+		if !slices.Contains(identifiers, identifier) {
+			identifiers = append(identifiers, identifier)
 		}
 	}
 	if strings.HasPrefix(r.Event, "user.") && len(r.Changes) > 0 {
 		add(r.Subject)
 	}
-	for _, text := range r.texts() {
+	for _, text := range r.erasableFields() {
 		if !strings.Contains(*text, "@") {
 			continue
 		}
-		for word := range strings.FieldsFuncSeq(*text, partsWords) {
+		for word := range strings.FieldsFuncSeq(*text, isWordSeparator) {
 			if strings.Contains(word, "@") {
 				add(word)
 			}
 		}
 	}
-	return people
+	return identifiers
 }
 
-func partsWords(c rune) bool { return c == ' ' || c == ',' }
+func isWordSeparator(c rune) bool { return c == ' ' || c == ',' }
 
-// texts are those that may hold an address.
-func (r *AuditRow) texts() []*string {
-	texts := []*string{&r.Subject, &r.Detail}
+// erasableFields are those that may hold an address.
+func (r *AuditRow) erasableFields() []*string {
+	fields := []*string{&r.Subject, &r.Detail}
 	for i := range r.Changes {
-		texts = append(texts, &r.Changes[i].Old, &r.Changes[i].New)
+		fields = append(fields, &r.Changes[i].Old, &r.Changes[i].New)
 	}
-	return texts
+	return fields
 }
 
-// Without returns the row without what it tells of somebody, who is one of its People: the values, if it is about them, or else the address.
-func (r *AuditRow) Without(person string) *AuditRow {
+// Redact returns the row without what it tells of somebody, who is one of its People: the values, if it is about them, or else the address.
+func (r *AuditRow) Redact(person string) *AuditRow {
 	next := *r
 	next.Changes = slices.Clone(r.Changes)
 	if r.Subject == person && !strings.Contains(person, "@") {
@@ -76,19 +76,19 @@ func (r *AuditRow) Without(person string) *AuditRow {
 			next.Changes[i].Old, next.Changes[i].New = "", ""
 		}
 	} else {
-		for _, text := range next.texts() {
-			*text = withoutWord(*text, person)
+		for _, text := range next.erasableFields() {
+			*text = redactWord(*text, person)
 		}
 	}
-	next.keepHash(r)
+	next.preserveHash(r)
 	return &next
 }
 
-// withoutWord puts Erased in place of a word. Longer words that have it in them stay: they are the addresses of others.
-func withoutWord(text, word string) string {
+// redactWord puts Erased in place of a word. Longer words that have it in them stay: they are the addresses of others.
+func redactWord(text, word string) string {
 	first, rest := text, ""
-	if i := strings.IndexFunc(text, partsWords); i >= 0 {
-		first, rest = text[:i], text[i:i+1]+withoutWord(text[i+1:], word)
+	if i := strings.IndexFunc(text, isWordSeparator); i >= 0 {
+		first, rest = text[:i], text[i:i+1]+redactWord(text[i+1:], word)
 	}
 	if first == word {
 		first = Erased
@@ -104,24 +104,24 @@ const (
 	MaxAuditRows   = 10_000 // about people, and as many about all else
 	MaxAuditDetail = 500    // bytes
 
-	MaxRegionAudit  = 20_000 // rows of the region's log about organizations, and as many about all else
-	RegionAuditLife = 365 * day
+	MaxRegionAudit       = 20_000 // rows of the region's log about organizations, and as many about all else
+	RegionAuditRetention = 365 * day
 
 	maxAuditSubject = 320
 	maxAuditChanges = 30
 	maxAuditValue   = 400 // bytes
 )
 
-// Fit returns the row with texts of its own, each within its bound.
-func (r AuditRow) Fit() *AuditRow {
-	r.Actor = strings.Clone(Cut(r.Actor, maxSyncName))
-	r.Subject = strings.Clone(Cut(r.Subject, maxAuditSubject))
-	r.Detail = strings.Clone(Cut(r.Detail, MaxAuditDetail))
+// Truncate returns the row with texts of its own, each within its bound.
+func (r AuditRow) Truncate() *AuditRow {
+	r.Actor = strings.Clone(Truncate(r.Actor, maxSyncName))
+	r.Subject = strings.Clone(Truncate(r.Subject, maxAuditSubject))
+	r.Detail = strings.Clone(Truncate(r.Detail, MaxAuditDetail))
 	r.Organization = OrganizationID(strings.Clone(string(r.Organization)))
 	r.Changes = slices.Clone(r.Changes[:min(len(r.Changes), maxAuditChanges)])
 	for i := range r.Changes {
 		c := &r.Changes[i]
-		c.Old, c.New = strings.Clone(Cut(c.Old, maxAuditValue)), strings.Clone(Cut(c.New, maxAuditValue))
+		c.Old, c.New = strings.Clone(Truncate(c.Old, maxAuditValue)), strings.Clone(Truncate(c.New, maxAuditValue))
 	}
 	return &r
 }

@@ -6,20 +6,20 @@ import (
 )
 
 // Who is erased goes out of the audit log, and nobody whose address only ends alike.
-func TestAuditRow_Without(t *testing.T) {
+func TestAuditRow_RedactRemovesOnlyThatPerson(t *testing.T) {
 	row := AuditRow{Event: "organization.changed", Subject: "acme", Detail: "ann@acme.example", Changes: []AuditChange{
 		{Field: "break_glass", Old: "joann@acme.example, ann@acme.example", New: "joann@acme.example"},
 	}}
-	left := row.Without("ann@acme.example")
-	if want := "joann@acme.example, " + Erased; left.Detail != Erased || left.Changes[0].Old != want || left.Changes[0].New != "joann@acme.example" {
-		t.Errorf("left is %+v", left)
+	redacted := row.Redact("ann@acme.example")
+	if want := "joann@acme.example, " + Erased; redacted.Detail != Erased || redacted.Changes[0].Old != want || redacted.Changes[0].New != "joann@acme.example" {
+		t.Errorf("left is %+v", redacted)
 	}
-	if people := left.People(); !reflect.DeepEqual(people, []string{"joann@acme.example"}) {
-		t.Errorf("the row still tells of %q", people)
+	if identifiers := redacted.PersonalIdentifiers(); !reflect.DeepEqual(identifiers, []string{"joann@acme.example"}) {
+		t.Errorf("the row still tells of %q", identifiers)
 	}
 
 	row = AuditRow{Event: "user.changed", Subject: "1", Changes: []AuditChange{{Field: "display_name", Old: "Ann", New: "Ann Lee"}}}
-	if left := row.Without("1"); left.Subject != "1" || left.Changes[0] != (AuditChange{Field: "display_name"}) {
-		t.Errorf("left is %+v", left)
+	if redacted := row.Redact("1"); redacted.Subject != "1" || redacted.Changes[0] != (AuditChange{Field: "display_name"}) {
+		t.Errorf("left is %+v", redacted)
 	}
 }

@@ -14,18 +14,18 @@ type AuditChain uint8
 // The chains.
 const (
 	ChainOther AuditChain = iota
-	ChainMany             // rows of which there may be as many as people, or in the region's log as organizations
-	ChainGone             // in the region's log: the last row of each organization
-	AuditChains
+	ChainBulk             // rows of which there may be as many as people, or in the region's log as organizations
+	ChainFinal            // in the region's log: the last row of each organization
+	NumAuditChains
 )
 
 // Chain returns the one that a row is in.
 func (r *AuditRow) Chain() AuditChain {
 	switch {
 	case r.Event == AuditOrganizationDeleted || r.Event == AuditOrganizationMoved:
-		return ChainGone
+		return ChainFinal
 	case r.Organization != "" || len(r.Changes) > 0 && strings.HasPrefix(r.Event, "user."):
-		return ChainMany
+		return ChainBulk
 	}
 	return ChainOther
 }
@@ -49,16 +49,16 @@ func (v AuditValue) digest(text string) [20]byte {
 	if v.Erased {
 		return v.Bytes
 	}
-	sum := sha256.Sum256(append(v.Bytes[:], asJSON(text)...))
+	sum := sha256.Sum256(append(v.Bytes[:], toValidUTF8(text)...))
 	return [20]byte(sum[:])
 }
 
-// asJSON returns a text as it is after an export: bytes that are no UTF-8 are replaced.
-func asJSON(text string) string { return string([]rune(text)) }
+// toValidUTF8 returns a text as it is after an export: bytes that are no UTF-8 are replaced.
+func toValidUTF8(text string) string { return string([]rune(text)) }
 
-// Follow links a new row to the last one of its chain; nil: there is none. Its salts follow from a secret that is forgotten.
-func (r *AuditRow) Follow(last *AuditRow, secret []byte) {
-	r.AuditLink = AuditLink{Number: 1, Values: make([]AuditValue, len(r.texts()))}
+// LinkTo links a new row to the last one of its chain; nil: there is none. Its salts follow from a secret that is forgotten.
+func (r *AuditRow) LinkTo(last *AuditRow, secret []byte) {
+	r.AuditLink = AuditLink{Number: 1, Values: make([]AuditValue, len(r.erasableFields()))}
 	if last != nil {
 		r.Number, r.Previous = last.Number+1, last.Hash()
 	}
@@ -68,48 +68,48 @@ func (r *AuditRow) Follow(last *AuditRow, secret []byte) {
 	}
 }
 
-// Linked reports whether a row has all that its hash is made of.
-func (r *AuditRow) Linked() bool { return r.Number != 0 && len(r.Values) == len(r.texts()) }
+// IsLinked reports whether a row has all that its hash is made of.
+func (r *AuditRow) IsLinked() bool { return r.Number != 0 && len(r.Values) == len(r.erasableFields()) }
 
 // Hash covers a Linked row and all before it in its chain; docs/audit.md has the format.
 func (r *AuditRow) Hash() Hash {
 	parts := []string{
-		fmt.Sprintf("%x", r.Previous[:]), strconv.FormatUint(r.Number, 10), Pair(r.Seq, r.Ordinal), strconv.FormatInt(int64(r.At), 10),
+		fmt.Sprintf("%x", r.Previous[:]), strconv.FormatUint(r.Number, 10), FormatPair(r.Seq, r.Ordinal), strconv.FormatInt(int64(r.At), 10),
 		r.Actor, r.Event, string(r.Organization),
 	}
 	for _, change := range r.Changes {
 		parts = append(parts, change.Field)
 	}
-	for i, text := range r.texts() {
+	for i, text := range r.erasableFields() {
 		parts = append(parts, fmt.Sprintf("%x", r.Values[i].digest(*text)))
 	}
 	h := sha256.New()
 	for _, part := range parts {
-		fmt.Fprintf(h, "%d:%s", len(asJSON(part)), asJSON(part))
+		fmt.Fprintf(h, "%d:%s", len(toValidUTF8(part)), toValidUTF8(part))
 	}
 	return Hash(h.Sum(nil))
 }
 
-// keepHash gives a row, in which texts were erased, the hash that it had before.
-func (r *AuditRow) keepHash(before *AuditRow) {
-	if !before.Linked() {
+// preserveHash gives a row, in which texts were erased, the hash that it had before.
+func (r *AuditRow) preserveHash(before *AuditRow) {
+	if !before.IsLinked() {
 		return
 	}
 	r.Values = append([]AuditValue(nil), r.Values...)
-	now := r.texts()
-	for i, was := range before.texts() {
-		if *was != *now[i] {
-			r.Values[i] = AuditValue{Erased: true, Bytes: r.Values[i].digest(*was)}
+	fields := r.erasableFields()
+	for i, old := range before.erasableFields() {
+		if *old != *fields[i] {
+			r.Values[i] = AuditValue{Erased: true, Bytes: r.Values[i].digest(*old)}
 		}
 	}
 }
 
-// Repeats reports whether a row says what it said before, but for what was erased. Its hash cannot tell: it does not cover what an erasure leaves.
-func (r *AuditRow) Repeats(before *AuditRow) bool {
+// EqualExceptErased reports whether a row says what it said before, but for what was erased. Its hash cannot tell: it does not cover what an erasure leaves.
+func (r *AuditRow) EqualExceptErased(before *AuditRow) bool {
 	return r.At == before.At && r.Actor == before.Actor && r.Event == before.Event && r.Organization == before.Organization &&
 		slices.EqualFunc(r.Changes, before.Changes, func(a, b AuditChange) bool { return a.Field == b.Field }) &&
-		slices.EqualFunc(r.texts(), before.texts(), func(now, was *string) bool {
-			return *now == "" && now != &r.Subject && now != &r.Detail && strings.HasPrefix(r.Event, "user.") ||
-				slices.EqualFunc(strings.FieldsFunc(*now, partsWords), strings.FieldsFunc(*was, partsWords), func(a, b string) bool { return a == b || a == Erased })
+		slices.EqualFunc(r.erasableFields(), before.erasableFields(), func(current, old *string) bool {
+			return *current == "" && current != &r.Subject && current != &r.Detail && strings.HasPrefix(r.Event, "user.") ||
+				slices.EqualFunc(strings.FieldsFunc(*current, isWordSeparator), strings.FieldsFunc(*old, isWordSeparator), func(a, b string) bool { return a == b || a == Erased })
 		})
 }

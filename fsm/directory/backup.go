@@ -8,8 +8,8 @@ type Backup struct {
 	Size  uint64 // bytes
 }
 
-// BackupLate is for how long a region may go without a backup before somebody is warned.
-const BackupLate = day
+// MaxBackupAge is for how long a region may go without a backup before somebody is warned.
+const MaxBackupAge = day
 
-// LateAt reports whether there was no backup for too long.
-func (b *Backup) LateAt(now Time) bool { return now-b.At > BackupLate }
+// IsOverdue reports whether there was no backup for too long.
+func (b *Backup) IsOverdue(now Time) bool { return now-b.At > MaxBackupAge }

@@ -8,7 +8,7 @@ type Brand struct {
 	Version  uint64
 }
 
-// BrandFields is what is chosen about a brand; the zero value is none. They are those of api.BrandFields and ui.Choices, in the same order.
+// BrandFields is what is chosen about a brand; the zero value is none. They are those of api.BrandFields and ui.BrandSettings, in the same order.
 type BrandFields struct {
 	Name    string
 	Color   string // "#1f6153"

@@ -52,9 +52,11 @@ type ConnectionSettings struct {
 	Name           string   // by which people tell the organization's connections apart; empty: that of the provider
 }
 
-// SharedUnnamed reports whether the provider calls back at the address that all connections share and need not say who it is: then
+// SharesRedirectWithoutIssuer reports whether the provider calls back at the address that all connections share and need not say who it is: then
 // nothing but trust in it keeps others' answers apart from its own (RFC 9700 §4.4).
-func (s *ConnectionSettings) SharedUnnamed() bool { return s.SharedRedirect && !s.NamesIssuer }
+func (s *ConnectionSettings) SharesRedirectWithoutIssuer() bool {
+	return s.SharedRedirect && !s.NamesIssuer
+}
 
 // Connection is an organization's OpenID Connect client registration at its identity provider.
 type Connection struct {
@@ -78,10 +80,10 @@ type Connection struct {
 	AlgorithmOffered string // of the last good token that was refused for its algorithm alone; empty: none was
 }
 
-// Trust is a fingerprint of what a sign-in under way depends on: whom the connection trusts, and what it demands of an answer.
+// TrustFingerprint is a fingerprint of what a sign-in under way depends on: whom the connection trusts, and what it demands of an answer.
 // A sign-in that began with another fingerprint is not finished. It leaves out what we show the provider to be let in, what is
 // asked for and not checked, and what is looked at when a sign-in ends, in its state at that moment.
-func (c *Connection) Trust() string {
+func (c *Connection) TrustFingerprint() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %q %d %q %t %t", c.Organization, c.ID, c.Created, c.Issuer, c.ClientID,
 		c.MaxAge, c.ACRValues, c.SharedRedirect, c.NamesIssuer))
 	return hex.EncodeToString(sum[:])
@@ -92,16 +94,16 @@ func (c *Connection) SameClient(next *Connection) bool {
 	return c.Issuer == next.Issuer && c.ClientID == next.ClientID
 }
 
-// SameProof reports whether next is the same client of the same provider and lets itself in by the same means, a client secret or
+// SameCredentialType reports whether next is the same client of the same provider and lets itself in by the same means, a client secret or
 // a key of ours. Only then has next what c has of that: the secret, and the end of the secret or certificate.
-func (c *Connection) SameProof(next *Connection) bool {
+func (c *Connection) SameCredentialType(next *Connection) bool {
 	return c.SameClient(next) && c.AuthMethod.NeedsSecret() == next.AuthMethod.NeedsSecret()
 }
 
-// ByCertificate reports whether we sign the connection's client assertions with a key whose certificate its owner uploads at
+// UsesCertificate reports whether we sign the connection's client assertions with a key whose certificate its owner uploads at
 // the provider.
-func (c *Connection) ByCertificate() bool {
-	return c.AuthMethod == AuthPrivateKey && idp.Of(c.Issuer).Certificate
+func (c *Connection) UsesCertificate() bool {
+	return c.AuthMethod == AuthPrivateKey && idp.ByIssuer(c.Issuer).Certificate
 }
 
 // secretReminders are how long before a client secret expires its owners are told, in days.
@@ -138,11 +140,11 @@ const (
 
 // Validate checks the fields that a person chose. It names all that are wrong.
 func (c *Connection) Validate() error {
-	return Together(append([]error{c.readable()}, c.faults()...)...)
+	return JoinErrors(append([]error{c.validateIssuerURL()}, c.fieldErrors()...)...)
 }
 
-// readable reports an issuer that is no web address.
-func (c *Connection) readable() error {
+// validateIssuerURL reports an issuer that is no web address.
+func (c *Connection) validateIssuerURL() error {
 	issuer, err := url.Parse(c.Issuer)
 	if err != nil || issuer.Host == "" || (issuer.Scheme != "https" && issuer.Scheme != "http") {
 		return Errorf(KindInvalid, "issuer", "issuer must be an absolute https URL")
@@ -153,9 +155,9 @@ func (c *Connection) readable() error {
 	return nil
 }
 
-// fits checks what needs no reading of web addresses.
-func (c *Connection) fits() error {
-	for _, err := range c.faults() {
+// validateForLedger checks what needs no reading of web addresses.
+func (c *Connection) validateForLedger() error {
+	for _, err := range c.fieldErrors() {
 		if err != nil {
 			return err
 		}
@@ -163,16 +165,16 @@ func (c *Connection) fits() error {
 	return nil
 }
 
-// faults has an error or nil for each thing that fits checks.
-func (c *Connection) faults() []error {
-	var issuer, client error
+// fieldErrors has an error or nil for each thing that fits checks.
+func (c *Connection) fieldErrors() []error {
+	var issuerErr, clientErr error
 	if len(c.Issuer) > MaxIssuer || c.Issuer == "" {
-		issuer = Errorf(KindInvalid, "issuer", "%s must have 1 to %d characters", "issuer", MaxIssuer)
+		issuerErr = Errorf(KindInvalid, "issuer", "%s must have 1 to %d characters", "issuer", MaxIssuer)
 	}
 	if c.ClientID == "" || len(c.ClientID) > maxClientID {
-		client = Errorf(KindInvalid, "client_id", "%s must have 1 to %d characters", "client_id", maxClientID)
+		clientErr = Errorf(KindInvalid, "client_id", "%s must have 1 to %d characters", "client_id", maxClientID)
 	}
-	return []error{issuer, client, ValidateDomains(c.Domains), c.ConnectionSettings.Validate()}
+	return []error{issuerErr, clientErr, ValidateDomains(c.Domains), c.ConnectionSettings.Validate()}
 }
 
 // ValidateDomains wants at most MaxDomains domains, each well-formed and once. The ledger asks, too.
@@ -202,7 +204,7 @@ func (s *ConnectionSettings) Validate() error {
 	}
 	for _, scope := range s.Scopes {
 		if scope == "" || len(scope) > maxScope || strings.ContainsAny(scope, " \t\r\n\"\\") {
-			return Errorf(KindInvalid, "scopes", "%q is not a scope", Cut(scope, maxScope))
+			return Errorf(KindInvalid, "scopes", "%q is not a scope", Truncate(scope, maxScope))
 		}
 	}
 	if s.ResponseMode != ResponseQuery && s.ResponseMode != ResponseFormPost {
@@ -221,7 +223,7 @@ func (s *ConnectionSettings) Validate() error {
 	}
 	for _, acr := range s.ACRValues {
 		if acr == "" || len(acr) > maxACR || strings.ContainsFunc(acr, func(r rune) bool { return r <= ' ' || r > '~' }) {
-			return Errorf(KindInvalid, "acr_values", "%q is not an authentication context class", Cut(acr, maxACR))
+			return Errorf(KindInvalid, "acr_values", "%q is not an authentication context class", Truncate(acr, maxACR))
 		}
 	}
 	if len(s.Name) > maxName {

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-const aDay = directory.Time(24 * 3600 * 1_000_000)
+const oneDay = directory.Time(24 * 3600 * 1_000_000)
 
 func TestConnectionSettings_Validate(t *testing.T) {
 	good := directory.ConnectionSettings{
@@ -46,8 +46,8 @@ func TestConnectionSettings_Validate(t *testing.T) {
 	}
 }
 
-// trusted has every field of a connection, and whether a sign-in under way depends on it.
-var trusted = map[string]bool{
+// inFingerprint has every field of a connection, and whether a sign-in under way depends on it.
+var inFingerprint = map[string]bool{
 	"ID": true, "Organization": true, "Created": true, // another one that was made in its place
 	"Issuer": true, "ClientID": true, // whom we trust, and as whom; the ledger ends sessions by the same two
 	"NamesIssuer": true, "SharedRedirect": true, // where answers come, and how they name who sends them
@@ -61,14 +61,14 @@ var trusted = map[string]bool{
 }
 
 // A new field has to be put into the table above, and into the fingerprint if it belongs there.
-func TestConnection_Trust(t *testing.T) {
+func TestConnection_TrustFingerprint(t *testing.T) {
 	original := directory.Connection{ID: "id", Issuer: "https://idp.example", ClientID: "client"}
 	seen := 0
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[directory.Connection]()) {
 		if field.Anonymous {
 			continue
 		}
-		depends, known := trusted[field.Name]
+		depends, known := inFingerprint[field.Name]
 		if !known {
 			t.Errorf("does a sign-in under way depend on %s?", field.Name)
 			continue
@@ -90,21 +90,21 @@ func TestConnection_Trust(t *testing.T) {
 		default:
 			t.Fatalf("%s is a %s", field.Name, value.Kind())
 		}
-		if differs := changed.Trust() != original.Trust(); differs != depends {
+		if differs := changed.TrustFingerprint() != original.TrustFingerprint(); differs != depends {
 			t.Errorf("with another %s the fingerprint differs: %v", field.Name, differs)
 		}
 	}
-	if seen != len(trusted) {
-		t.Errorf("%d fields of %d", seen, len(trusted))
+	if seen != len(inFingerprint) {
+		t.Errorf("%d fields of %d", seen, len(inFingerprint))
 	}
 	two, one := original, original
 	two.ACRValues, one.ACRValues = []string{"a", "b"}, []string{"a b"}
-	if two.Trust() == one.Trust() {
+	if two.TrustFingerprint() == one.TrustFingerprint() {
 		t.Error("two values are as one")
 	}
 }
 
-func TestConnection_ByCertificate(t *testing.T) {
+func TestConnection_UsesCertificate(t *testing.T) {
 	for _, test := range []struct {
 		issuer string
 		method directory.AuthMethod
@@ -117,20 +117,20 @@ func TestConnection_ByCertificate(t *testing.T) {
 		{"https://login.microsoftonline.com.evil.example/", directory.AuthPrivateKey, false},
 	} {
 		c := directory.Connection{Issuer: test.issuer, ConnectionSettings: directory.ConnectionSettings{AuthMethod: test.method}}
-		if got := c.ByCertificate(); got != test.want {
+		if got := c.UsesCertificate(); got != test.want {
 			t.Errorf("%s with %s: %v", test.issuer, test.method, got)
 		}
 	}
 }
 
 func TestConnection_RemindersDue(t *testing.T) {
-	const end = 100 * aDay
+	const end = 100 * oneDay
 	c := directory.Connection{SecretExpires: end}
 	for now, want := range map[directory.Time]uint8{
-		0: 0, end - 30*aDay - 1: 0, end - 30*aDay: 1, end - 14*aDay - 1: 1, end - 14*aDay: 2, end - 7*aDay: 3, end - aDay - 1: 3, end - aDay: 4, 2 * end: 4,
+		0: 0, end - 30*oneDay - 1: 0, end - 30*oneDay: 1, end - 14*oneDay - 1: 1, end - 14*oneDay: 2, end - 7*oneDay: 3, end - oneDay - 1: 3, end - oneDay: 4, 2 * end: 4,
 	} {
 		if got := c.RemindersDue(now); got != want {
-			t.Errorf("%d days before the end %d reminders are due, want %d", (end-now)/aDay, got, want)
+			t.Errorf("%d days before the end %d reminders are due, want %d", (end-now)/oneDay, got, want)
 		}
 	}
 	if got := new(directory.Connection).RemindersDue(end); got != 0 {

@@ -8,9 +8,9 @@ import (
 )
 
 // Every choice that a request does not change stays as it is by the time the request is put in force, and every other one is as it was chosen.
-func TestConnectionRequestChoices_Over(t *testing.T) {
-	inForce := directory.ConnectionRequestChoices{ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}}
-	alone := map[string]bool{"ClientSecret": true, "SecretExpires": true, "DirectorySync": true, "Kept": true} // nothing in force is like them
+func TestConnectionRequestChoices_mergeKeepsUnchangedSettings(t *testing.T) {
+	current := directory.ConnectionRequestChoices{ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}}
+	skipped := map[string]bool{"ClientSecret": true, "SecretExpires": true, "DirectorySync": true, "Kept": true} // nothing in force is like them
 	seen := 0
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[directory.ConnectionRequestChoices]()) {
 		fields := []reflect.StructField{field}
@@ -20,22 +20,22 @@ func TestConnectionRequestChoices_Over(t *testing.T) {
 				fields[i].Index = append(append([]int{}, field.Index...), fields[i].Index...)
 			}
 		}
-		if field.Anonymous || alone[field.Name] {
+		if field.Anonymous || skipped[field.Name] {
 			continue
 		}
 		for _, field := range fields {
 			seen++
-			chosen, later := inForce, inForce
-			change(t, &chosen, field.Index)
-			chosen.Keep(&inForce)
-			if got := chosen.Over(&inForce); !reflect.DeepEqual(got, chosen) {
+			requested, later := current, current
+			changeField(t, &requested, field.Index)
+			requested.MarkUnchanged(&current)
+			if got := requested.MergeWith(&current); !reflect.DeepEqual(got, requested) {
 				t.Errorf("%s was chosen and is gone: %+v", field.Name, got)
 			}
-			unchanged := inForce
-			unchanged.Keep(&inForce)
-			change(t, &later, field.Index)
+			unchanged := current
+			unchanged.MarkUnchanged(&current)
+			changeField(t, &later, field.Index)
 			later.Kept = unchanged.Kept
-			if got := unchanged.Over(&later); !reflect.DeepEqual(got, later) {
+			if got := unchanged.MergeWith(&later); !reflect.DeepEqual(got, later) {
 				t.Errorf("%s was changed meanwhile and is back: %+v", field.Name, got)
 			}
 		}
@@ -45,7 +45,7 @@ func TestConnectionRequestChoices_Over(t *testing.T) {
 	}
 }
 
-func change(t *testing.T, c *directory.ConnectionRequestChoices, index []int) {
+func changeField(t *testing.T, c *directory.ConnectionRequestChoices, index []int) {
 	t.Helper()
 	switch value := reflect.ValueOf(c).Elem().FieldByIndex(index); value.Kind() {
 	case reflect.String:
@@ -62,15 +62,15 @@ func change(t *testing.T, c *directory.ConnectionRequestChoices, index []int) {
 }
 
 // A request of release 0.5 could not leave anything out: what it says counts, but for settings of the organization that it may not have spoken of.
-func TestConnectionRequestChoices_released(t *testing.T) {
-	inForce := directory.ConnectionRequestChoices{
+func TestConnectionRequestChoices_mergeLegacyRequest(t *testing.T) {
+	current := directory.ConnectionRequestChoices{
 		ConnectionSettings: directory.ConnectionSettings{Prompt: "login", JustInTime: true}, BreakGlass: []string{"it@acme.example"},
 		Phone: directory.PhonePolicy{MayChange: true, MustConfirm: true},
 	}
-	said := directory.ConnectionRequestChoices{Issuer: "https://idp.example"}
-	want := said
-	want.BreakGlass, want.Phone = inForce.BreakGlass, inForce.Phone
-	if got := said.Over(&inForce); !reflect.DeepEqual(got, want) {
+	legacy := directory.ConnectionRequestChoices{Issuer: "https://idp.example"}
+	want := legacy
+	want.BreakGlass, want.Phone = current.BreakGlass, current.Phone
+	if got := legacy.MergeWith(&current); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)
 	}
 }

@@ -19,10 +19,10 @@ func ConnectionNames(all []*Connection) map[ConnectionID]string {
 		if c.Name != "" {
 			continue
 		}
-		first := idp.NameOf(c.Issuer)
-		name := first
+		base := idp.DisplayName(c.Issuer)
+		name := base
 		for n := 2; taken[Fold(name)]; n++ {
-			name = first + " (" + strconv.Itoa(n) + ")"
+			name = base + " (" + strconv.Itoa(n) + ")"
 		}
 		names[c.ID], taken[Fold(name)] = name, true
 	}

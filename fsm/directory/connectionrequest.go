@@ -66,27 +66,27 @@ var connectionRequestSteps = map[ConnectionRequestStep]struct {
 	StepEnable:   {[]ConnectionRequestState{ConnectionRequestDisabled}, ConnectionRequestActive},
 }
 
-// To returns where a request is after a step.
-func (s ConnectionRequestStep) To() ConnectionRequestState { return connectionRequestSteps[s].to }
+// Target returns where a request is after a step.
+func (s ConnectionRequestStep) Target() ConnectionRequestState { return connectionRequestSteps[s].to }
 
-// MayTake reports whether a request may take a step.
-func (s ConnectionRequestState) MayTake(step ConnectionRequestStep) bool {
+// AllowsStep reports whether a request may take a step.
+func (s ConnectionRequestState) AllowsStep(step ConnectionRequestStep) bool {
 	return slices.Contains(connectionRequestSteps[step].from, s)
 }
 
-// May reports whether a request may go from s to next in one step.
-func (s ConnectionRequestState) May(next ConnectionRequestState) bool {
+// CanTransitionTo reports whether a request may go from s to next in one step.
+func (s ConnectionRequestState) CanTransitionTo(next ConnectionRequestState) bool {
 	for step := range connectionRequestSteps { // any order: one is enough
-		if step.To() == next && s.MayTake(step) {
+		if step.Target() == next && s.AllowsStep(step) {
 			return true
 		}
 	}
 	return false
 }
 
-// Editable reports whether a request's choices may be changed. Changing those of a submitted or approved one takes it back to
+// IsEditable reports whether a request's choices may be changed. Changing those of a submitted or approved one takes it back to
 // a draft, so that nothing is activated that nobody reviewed.
-func (s ConnectionRequestState) Editable() bool {
+func (s ConnectionRequestState) IsEditable() bool {
 	return s != ConnectionRequestActive && s != ConnectionRequestDisabled
 }
 
@@ -115,9 +115,9 @@ type ConnectionRequest struct {
 	Version  uint64
 }
 
-// Registration returns the connection as the request wants it.
-func (r *ConnectionRequest) Registration() *Connection {
-	next := r.ConnectionRequestChoices.Registration()
+// ToConnection returns the connection as the request wants it.
+func (r *ConnectionRequest) ToConnection() *Connection {
+	next := r.ConnectionRequestChoices.ToConnection()
 	next.ID = r.Connection
 	return next
 }
@@ -133,21 +133,21 @@ func ValidateBreakGlass(addresses, domains []string) error {
 	for _, address := range addresses {
 		domain := EmailDomain(address)
 		if domain == "" || !IsASCII(address) || Fold(address) != address {
-			return Errorf(KindInvalid, "break_glass", "%q is not an e-mail address", Cut(address, maxNameLength))
+			return Errorf(KindInvalid, "break_glass", "%q is not an e-mail address", Truncate(address, maxNameLength))
 		}
 		if seen[address] {
 			return Errorf(KindInvalid, "break_glass", "%q is listed twice", address)
 		}
 		seen[address] = true
-		if !within(domain, domains) {
+		if !isWithinDomains(domain, domains) {
 			return Errorf(KindInvalid, "break_glass", "%q is in none of the organization's domains, nor in a subdomain of one", address)
 		}
 	}
 	return nil
 }
 
-// within reports whether a domain is one of domains or below one.
-func within(domain string, domains []string) bool {
+// isWithinDomains reports whether a domain is one of domains or below one.
+func isWithinDomains(domain string, domains []string) bool {
 	for _, parent := range domains {
 		if domain == parent || len(domain) > len(parent) && domain[len(domain)-len(parent)-1:] == "."+parent {
 			return true

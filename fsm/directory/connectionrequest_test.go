@@ -8,19 +8,19 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestConnectionRequestState_May(t *testing.T) {
+func TestConnectionRequestState_CanTransitionTo(t *testing.T) {
 	steps := map[string]string{
 		"draft": "submitted", "submitted": "draft changes_requested approved", "changes_requested": "draft submitted",
 		"approved": "draft active", "active": "disabled", "disabled": "active", "unknown": "",
 	}
 	for state := directory.ConnectionRequestDraft; state <= directory.ConnectionRequestDisabled+1; state++ {
-		var may []string
+		var allowed []string
 		for next := directory.ConnectionRequestDraft; next <= directory.ConnectionRequestDisabled+1; next++ {
-			if state.May(next) {
-				may = append(may, next.String())
+			if state.CanTransitionTo(next) {
+				allowed = append(allowed, next.String())
 			}
 		}
-		if got := strings.Join(may, " "); got != steps[state.String()] {
+		if got := strings.Join(allowed, " "); got != steps[state.String()] {
 			t.Errorf("a request that is %s may become %q, want %q", state, got, steps[state.String()])
 		}
 		parsed, ok := directory.ParseConnectionRequestState(state.String())
@@ -28,7 +28,7 @@ func TestConnectionRequestState_May(t *testing.T) {
 			t.Errorf("%s is read as %s, %v", state, parsed, ok)
 		}
 		final := state == directory.ConnectionRequestActive || state == directory.ConnectionRequestDisabled
-		if state.Valid() && state.Editable() == final {
+		if state.Valid() && state.IsEditable() == final {
 			t.Errorf("a request that is %s may be edited: %v", state, !final)
 		}
 	}
@@ -58,12 +58,12 @@ func TestConnectionRequestChoices_Validate(t *testing.T) {
 		q := good
 		c.change(&q)
 		wantError(t, name, q.Validate(), c.kind, c.field)
-		wantError(t, name+", in the ledger", q.Fits(), c.kind, c.field)
+		wantError(t, name+", in the ledger", q.ValidateForLedger(), c.kind, c.field)
 	}
 	relative := good
 	relative.Issuer = "/issuer"
 	wantError(t, "relative issuer", relative.Validate(), directory.KindInvalid, "issuer")
-	if err := relative.Fits(); err != nil {
+	if err := relative.ValidateForLedger(); err != nil {
 		t.Errorf("the ledger read a web address: %v", err)
 	}
 }
@@ -98,18 +98,18 @@ func TestValidateBreakGlass(t *testing.T) {
 	}
 }
 
-func TestOrganization_signIn(t *testing.T) {
+func TestOrganization_signInPolicyAndAccountKinds(t *testing.T) {
 	const minute = directory.Time(60_000_000)
 	for _, c := range []struct {
 		policy directory.SignInPolicy
 		field  string
 	}{
 		{directory.SignInPolicy{}, ""},
-		{directory.SignInPolicy{SessionLifetime: minute, SessionIdle: 30 * aDay}, ""},
+		{directory.SignInPolicy{SessionLifetime: minute, SessionIdle: 30 * oneDay}, ""},
 		{directory.SignInPolicy{SessionLifetime: minute - 1}, "session_lifetime"},
-		{directory.SignInPolicy{SessionLifetime: 30*aDay + 1}, "session_lifetime"},
+		{directory.SignInPolicy{SessionLifetime: 30*oneDay + 1}, "session_lifetime"},
 		{directory.SignInPolicy{SessionIdle: -1}, "session_idle"},
-		{directory.SignInPolicy{SessionIdle: 30*aDay + 1}, "session_idle"},
+		{directory.SignInPolicy{SessionIdle: 30*oneDay + 1}, "session_idle"},
 	} {
 		o := directory.Organization{OrganizationFields: directory.OrganizationFields{Slug: "acme", Name: "Acme", Profile: directory.ProfileInterop, SignIn: c.policy}}
 		if err := o.Validate(); c.field == "" && err != nil {

@@ -12,29 +12,29 @@ type Credentials struct {
 	Handle       string     // the WebAuthn user handle: random, unique in the region
 	Passkeys     []Passkey
 	Recovery     []Hash // of recovery codes that were not used yet
-	Links        []SetupLink
+	Links        []EnrollmentLink
 	Created      Time
 	Modified     Time
 	Version      uint64
 }
 
-// Empty reports whether nothing is in the credentials.
-func (c *Credentials) Empty() bool {
+// IsEmpty reports whether nothing is in the credentials.
+func (c *Credentials) IsEmpty() bool {
 	return len(c.Passkeys) == 0 && len(c.Recovery) == 0 && len(c.Links) == 0
 }
 
-// SetupLink finds a set-up link that works.
-func (c *Credentials) SetupLink(hash Hash, now Time) (SetupLink, bool) {
+// EnrollmentLink finds a set-up link that works.
+func (c *Credentials) EnrollmentLink(hash Hash, now Time) (EnrollmentLink, bool) {
 	for _, link := range c.Links {
 		if link.Hash == hash && now < link.Expires {
 			return link, true
 		}
 	}
-	return SetupLink{}, false
+	return EnrollmentLink{}, false
 }
 
-// LinksExpire is when the last of the set-up links that were not used expires, or expired; 0: there is none.
-func (c *Credentials) LinksExpire() Time {
+// LatestLinkExpiry is when the last of the set-up links that were not used expires, or expired; 0: there is none.
+func (c *Credentials) LatestLinkExpiry() Time {
 	var last Time
 	for _, link := range c.Links {
 		last = max(last, link.Expires)
@@ -42,9 +42,9 @@ func (c *Credentials) LinksExpire() Time {
 	return last
 }
 
-// SetupLink is a link that was mailed to set up a passkey and recovery codes with. The first one that is used voids the others:
+// EnrollmentLink is a link that was mailed to set up a passkey and recovery codes with. The first one that is used voids the others:
 // what they were mailed for has been done.
-type SetupLink struct {
+type EnrollmentLink struct {
 	Hash    Hash
 	Expires Time
 }
@@ -63,14 +63,14 @@ type Passkey struct {
 
 // Bounds of a set of credentials, and of the sets of one organization. Everybody who was mailed a link has one.
 const (
-	MaxCredentials   = 100_000
-	MaxPasskeys      = 10
-	MaxRecoveryCodes = 10
-	MaxPasskeyID     = 1023 // bytes, WebAuthn §4
-	MaxPasskeyKey    = 1024 // bytes
-	MaxPasskeyName   = 100
-	MaxSetupLinks    = 3 // that work; of mails that cross, people open any
-	MaxLinkLife      = 7 * day
+	MaxCredentials       = 100_000
+	MaxPasskeys          = 10
+	MaxRecoveryCodes     = 10
+	MaxPasskeyID         = 1023 // bytes, WebAuthn §4
+	MaxPasskeyKey        = 1024 // bytes
+	MaxPasskeyName       = 100
+	MaxEnrollmentLinks   = 3 // that work; of mails that cross, people open any
+	MaxEnrollmentLinkTTL = 7 * day
 )
 
 // AccountKind is what an address is to an organization.

@@ -2,8 +2,8 @@ package directory
 
 // Bounds of an organization's deleted users.
 const (
-	MaxDeletedUsers = 10_000
-	DeletedLife     = 30 * day
+	MaxDeletedUsers  = 10_000
+	DeletedRetention = 30 * day
 )
 
 // DeletedUser is a user that was deleted and may be restored: invisible to SCIM and sign-in, without sessions, links,
@@ -27,11 +27,11 @@ type FormerGroup struct {
 	Group     Group // without its document
 	Deleted   Time
 	Successor Number // that took the place; 0: none yet
-	Stands    bool   // restored memberships lead through it: its place is kept for as long
+	InUse     bool   // restored memberships lead through it: its place is kept for as long
 }
 
 // Expired reports whether the time to take the group's place is over at now.
-func (f *FormerGroup) Expired(now Time) bool { return !f.Stands && now >= f.Deleted+DeletedLife }
+func (f *FormerGroup) Expired(now Time) bool { return !f.InUse && now >= f.Deleted+DeletedRetention }
 
 // MaxFormerGroups bounds the deleted groups that an organization remembers.
 const MaxFormerGroups = 10_000

@@ -29,7 +29,7 @@ func TestKindOf(t *testing.T) {
 }
 
 // Kinds live in remembered results and cross the peer link: their numbers never change.
-func TestKind_numbers(t *testing.T) {
+func TestKind_numbersAreStable(t *testing.T) {
 	want := map[directory.Kind]string{
 		0: "unknown", 1: "internal", 2: "invalid", 3: "not found", 4: "conflict", 5: "stale", 6: "unauthenticated", 7: "forbidden",
 		8: "too large", 9: "unavailable", 10: "expired", 11: "replayed", 12: "gone", 13: "moved", 14: "unknown", 255: "unknown",
@@ -41,7 +41,7 @@ func TestKind_numbers(t *testing.T) {
 	}
 }
 
-func TestError_text(t *testing.T) {
+func TestError_formatsMessage(t *testing.T) {
 	cause := errors.New("connection refused")
 	err := directory.Unavailable(time.Second, cause, "no leader in %d s", 5)
 	if got := err.Error(); got != "unavailable: no leader in 5 s: connection refused" {
@@ -187,7 +187,7 @@ func wantInvalid(t *testing.T, err error, field string) {
 	}
 }
 
-func TestExpired(t *testing.T) {
+func TestExpired_sessionsAndTokens(t *testing.T) {
 	session := directory.Session{Expires: 100}
 	forever, token := directory.Token{}, directory.Token{Expires: 100}
 	for now, want := range map[directory.Time]bool{99: false, 100: true, 101: true} {

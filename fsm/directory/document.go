@@ -23,7 +23,7 @@ const (
 // fragments begin with a quote, because that is where pack looks for them, and none ends within a name. Of each text comes first what begins it,
 // and then what ends another text before it.
 var fragments = func() (list []string) {
-	texts := func(names string) {
+	addStrings := func(names string) {
 		for _, name := range strings.Fields(names) {
 			list = append(list, `"`+name+`":"`, `","`+name+`":"`)
 		}
@@ -33,10 +33,10 @@ var fragments = func() (list []string) {
 		`"schemas":["` + schemas + `core:2.0:User"`, `"` + schemas + `extension:enterprise:2.0:User"`, `"name":{"formatted":"`, `"name":{"familyName":"`,
 		`"emails":[{"value":"`, `"phoneNumbers":[{"value":"`, `"type":"work","primary":true}`, `"active":true`, `","type":"work"`,
 	}
-	texts("userName displayName familyName givenName title nickName userType locale timezone preferredLanguage externalId department division " +
+	addStrings("userName displayName familyName givenName title nickName userType locale timezone preferredLanguage externalId department division " +
 		"organization costCenter employeeNumber")
 	list = append(list, `"addresses":[{`, `"manager":{"value":"`, `"primary":true`, `"active":false`, `","type":"home"`, `","type":"mobile"`, `","type":"other"`)
-	texts("streetAddress locality region postalCode country formatted middleName honorificPrefix honorificSuffix profileUrl type value")
+	addStrings("streetAddress locality region postalCode country formatted middleName honorificPrefix honorificSuffix profileUrl type value")
 	return list
 }()
 
@@ -52,8 +52,8 @@ func codeOf(fragment int) (first, second byte) {
 	}
 }
 
-// meaning has the fragment of each code of one byte.
-var meaning = func() (table [256]string) {
+// fragmentByCode has the fragment of each code of one byte.
+var fragmentByCode = func() (table [256]string) {
 	for i, fragment := range fragments {
 		if first, _ := codeOf(i); first != twoBytes {
 			table[first] = fragment
@@ -62,15 +62,15 @@ var meaning = func() (table [256]string) {
 	return table
 }()
 
-// candidates are the fragments by what follows their quote, the longest first.
-var candidates = func() (table [256][]int) {
+// fragmentBuckets are the fragments by what follows their quote, the longest first.
+var fragmentBuckets = func() (table [256][]int) {
 	for i, fragment := range fragments {
 		bucket := &table[bucketOf(fragment)]
-		at := 0
-		for at < len(*bucket) && len(fragments[(*bucket)[at]]) >= len(fragment) {
-			at++
+		pos := 0
+		for pos < len(*bucket) && len(fragments[(*bucket)[pos]]) >= len(fragment) {
+			pos++
 		}
-		*bucket = append((*bucket)[:at], append([]int{i}, (*bucket)[at:]...)...)
+		*bucket = append((*bucket)[:pos], append([]int{i}, (*bucket)[pos:]...)...)
 	}
 	return table
 }()
@@ -80,16 +80,16 @@ func bucketOf(text string) byte { return text[1] ^ text[3]<<1 ^ text[4]<<2 ^ tex
 
 func isCode(c byte) bool { return c <= lastControl || c >= firstHigh }
 
-// beforeCode counts the bytes of a little-endian word that stand before the first code.
-func beforeCode(eight uint64) int {
+// bytesBeforeCode counts the bytes of a little-endian word that stand before the first code.
+func bytesBeforeCode(word uint64) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
-	control, high := (eight-ones*(lastControl+1))&^eight, (^eight-ones*(0x100-firstHigh))&eight
+	control, high := (word-ones*(lastControl+1))&^word, (^word-ones*(0x100-firstHigh))&word
 	return bits.TrailingZeros64((control|high)&highs) / 8
 }
 
-// packable reports whether a text has no byte that is a code.
-func packable(text string) bool {
-	for len(text) >= 8 && beforeCode(binary.LittleEndian.Uint64([]byte(text[:8]))) == 8 {
+// canPack reports whether a text has no byte that is a code.
+func canPack(text string) bool {
+	for len(text) >= 8 && bytesBeforeCode(binary.LittleEndian.Uint64([]byte(text[:8]))) == 8 {
 		text = text[8:]
 	}
 	return !slices.ContainsFunc([]byte(text[:min(len(text), 8)]), isCode)
@@ -104,7 +104,7 @@ func appendPacked(out []byte, text string) []byte {
 		}
 		out, text = append(out, text[:quote]...), text[quote:]
 		found := -1
-		for _, i := range candidates[bucketOf(text)] {
+		for _, i := range fragmentBuckets[bucketOf(text)] {
 			if strings.HasPrefix(text, fragments[i]) {
 				found = i
 				break
@@ -126,22 +126,22 @@ func appendPacked(out []byte, text string) []byte {
 func Pack(text string) Document { return Document{string(appendDocument(nil, text))} }
 
 func appendDocument(out []byte, text string) []byte {
-	if !packable(text) {
+	if !canPack(text) {
 		return append(append(out, 0), text...)
 	}
 	return appendPacked(binary.AppendUvarint(out, uint64(len(text))), text)
 }
 
-// Keep gives a user this document, and memory of its own for all texts; those that are parts of the document stand there. The user would keep
+// SetDocument gives a user this document, and memory of its own for all texts; those that are parts of the document stand there. The user would keep
 // alive the command or frame that brought it otherwise.
-func (u *User) Keep(document string) {
-	var room [2048]byte
-	out := appendDocument(room[:0], document)
+func (u *User) SetDocument(document string) {
+	var buf [2048]byte
+	out := appendDocument(buf[:0], document)
 	end := len(out)
 	all := string(append(out, u.ID...)) // which is in no document
 	u.Attributes = Document{all[:end]}
 	u.Emails = slices.Clone(u.Emails)
-	for text := range u.texts {
+	for text := range u.stringFields {
 		if i := strings.Index(all, *text); i >= 0 {
 			*text = all[i:][:len(*text)]
 		} else {
@@ -150,8 +150,8 @@ func (u *User) Keep(document string) {
 	}
 }
 
-// texts yields those of a user, but for the document.
-func (u *User) texts(yield func(*string) bool) {
+// stringFields yields those of a user, but for the document.
+func (u *User) stringFields(yield func(*string) bool) {
 	for _, text := range [...]*string{(*string)(&u.ID), &u.UserName, &u.UserNameKey, &u.ExternalID, &u.DisplayName} {
 		if !yield(text) {
 			return
@@ -201,75 +201,75 @@ func (d Document) Append(out []byte) []byte {
 	if length == 0 {
 		return append(out, packed...)
 	}
-	at := len(out)
-	out = slices.Grow(out, length)[:at+length]
+	pos := len(out)
+	out = slices.Grow(out, length)[:pos+length]
 	for i := 0; i < len(packed); {
 		if i+8 <= len(packed) { // copies eight bytes, and keeps those before a code
-			eight := binary.LittleEndian.Uint64([]byte(packed[i : i+8]))
-			binary.LittleEndian.PutUint64(out[at:], eight)
-			plain := beforeCode(eight)
-			if at, i = at+plain, i+plain; plain == 8 {
+			word := binary.LittleEndian.Uint64([]byte(packed[i : i+8]))
+			binary.LittleEndian.PutUint64(out[pos:], word)
+			plain := bytesBeforeCode(word)
+			if pos, i = pos+plain, i+plain; plain == 8 {
 				continue
 			}
 		}
 		switch c := packed[i]; {
 		case c == twoBytes:
-			at, i = at+copy(out[at:], fragments[packed[i+1]]), i+2
+			pos, i = pos+copy(out[pos:], fragments[packed[i+1]]), i+2
 		case isCode(c):
-			at, i = at+copy(out[at:], meaning[c]), i+1
+			pos, i = pos+copy(out[pos:], fragmentByCode[c]), i+1
 		default:
-			out[at] = c
-			at, i = at+1, i+1
+			out[pos] = c
+			pos, i = pos+1, i+1
 		}
 	}
 	return out
 }
 
-// Member finds a text of the document itself, none of an object in it, where that can be seen without unpacking: sure is false where it cannot.
+// LookupString finds a text of the document itself, none of an object in it, where that can be seen without unpacking: sure is false where it cannot.
 // The members must come as the SCIM service orders them: texts stand before all objects but the name.
-func (d Document) Member(name string) (text string, ok, sure bool) {
+func (d Document) LookupString(name string) (text string, ok, certain bool) {
 	packed, length := d.body()
-	begins, known := beginnings[name]
+	codes, known := codesByName[name]
 	if length == 0 || !known {
 		return "", false, false
 	}
-	at := 1 // behind the document's own brace
-	for at < len(packed) && packed[at] != begins[0] && packed[at] != begins[1] {
-		if opening[packed[at]] {
-			return "", false, strings.IndexByte(packed, begins[0]) < 0 && strings.IndexByte(packed, begins[1]) < 0
+	pos := 1 // behind the document's own brace
+	for pos < len(packed) && packed[pos] != codes[0] && packed[pos] != codes[1] {
+		if mayOpenObject[packed[pos]] {
+			return "", false, strings.IndexByte(packed, codes[0]) < 0 && strings.IndexByte(packed, codes[1]) < 0
 		}
-		at++
+		pos++
 	}
-	if at >= len(packed) {
+	if pos >= len(packed) {
 		return "", false, true
 	}
-	end := at + 1
+	end := pos + 1
 	for end < len(packed) && packed[end] != '"' && packed[end] != '\\' && !isCode(packed[end]) {
 		end++
 	}
 	if end == len(packed) || packed[end] == '\\' {
 		return "", false, false
 	}
-	return packed[at+1 : end], true, true
+	return packed[pos+1 : end], true, true
 }
 
-// beginnings has the two codes before the texts of each name, where both take one byte.
-var beginnings = func() map[string][2]byte {
+// codesByName has the two codes before the texts of each name, where both take one byte.
+var codesByName = func() map[string][2]byte {
 	table := make(map[string][2]byte)
 	for i, fragment := range fragments {
-		name, text := strings.CutSuffix(fragment, `":"`)
+		name, isString := strings.CutSuffix(fragment, `":"`)
 		first, _ := codeOf(i)
 		next, _ := codeOf(i + 1)
-		if name = name[1:]; text && !strings.Contains(name, `"`) && first != twoBytes && next != twoBytes {
+		if name = name[1:]; isString && !strings.Contains(name, `"`) && first != twoBytes && next != twoBytes {
 			table[name] = [2]byte{first, next}
 		}
 	}
 	return table
 }()
 
-// opening tells which bytes of a packed text may begin another object than the name.
-var opening = func() (table [256]bool) {
-	for c, fragment := range meaning {
+// mayOpenObject tells which bytes of a packed text may begin another object than the name.
+var mayOpenObject = func() (table [256]bool) {
+	for c, fragment := range fragmentByCode {
 		table[c] = strings.Contains(fragment, "{") && !strings.HasPrefix(fragment, `"name":`)
 	}
 	table['{'], table[twoBytes] = true, true

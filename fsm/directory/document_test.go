@@ -6,7 +6,7 @@ import (
 	"unsafe"
 )
 
-const stored = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"],` +
+const sampleDocument = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"],` +
 	`"externalId":"00u1","userName":"bjensen@acme.example","name":{"formatted":"Barbara Jensen","familyName":"Jensen","givenName":"Barbara"},` +
 	`"displayName":"Babs Jensen","title":"Tour Guide","locale":"en-US","active":true,` +
 	`"emails":[{"value":"bjensen@acme.example","type":"work","primary":true},{"value":"babs@jensen.example","type":"home"}],` +
@@ -14,7 +14,7 @@ const stored = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ie
 
 func FuzzDocument(f *testing.F) {
 	for _, text := range []string{
-		"", "{}", stored, `"`, `""""""""`, `{"userName":"","title":"\",\"title\":\"`, "\x01\x02", "\xff\xfe", "Grüße, 世界", "{\n}", strings.Repeat("x", 300), "\x00",
+		"", "{}", sampleDocument, `"`, `""""""""`, `{"userName":"","title":"\",\"title\":\"`, "\x01\x02", "\xff\xfe", "Grüße, 世界", "{\n}", strings.Repeat("x", 300), "\x00",
 	} {
 		f.Add(text)
 	}
@@ -26,7 +26,7 @@ func FuzzDocument(f *testing.F) {
 }
 
 // Every fragment has a code that is no other one's, and comes back alone.
-func TestDocument_fragments(t *testing.T) {
+func TestDocument_fragmentsHaveUniqueCodes(t *testing.T) {
 	seen := make(map[string]string)
 	for _, fragment := range fragments {
 		d := Pack(fragment)
@@ -41,43 +41,43 @@ func TestDocument_fragments(t *testing.T) {
 }
 
 // What a user says stands once in its memory, which is hardly longer than the document without what all documents have.
-func TestUser_Keep(t *testing.T) {
+func TestUser_SetDocumentSharesMemory(t *testing.T) {
 	u := &User{ID: "2819c223", UserName: "BJensen@acme.example", UserNameKey: "bjensen@acme.example", DisplayName: "Babs Jensen", Emails: []string{"bjensen@acme.example"}}
-	was := *u
-	u.Keep(stored)
-	if u.ID != was.ID || u.UserName != was.UserName || u.UserNameKey != was.UserNameKey || u.DisplayName != was.DisplayName || u.Email() != was.Email() ||
-		u.ExternalID != "" || u.Attributes.Text() != stored {
+	before := *u
+	u.SetDocument(sampleDocument)
+	if u.ID != before.ID || u.UserName != before.UserName || u.UserNameKey != before.UserNameKey || u.DisplayName != before.DisplayName || u.Email() != before.Email() ||
+		u.ExternalID != "" || u.Attributes.Text() != sampleDocument {
 		t.Errorf("other texts: %+v", u)
 	}
 	first := uintptr(unsafe.Pointer(unsafe.StringData(u.Attributes.packed)))
 	for _, text := range []string{string(u.ID), u.UserNameKey, u.DisplayName, u.Emails[0]} {
-		if at := uintptr(unsafe.Pointer(unsafe.StringData(text))); at < first || at > first+400 {
+		if addr := uintptr(unsafe.Pointer(unsafe.StringData(text))); addr < first || addr > first+400 {
 			t.Errorf("%q stands elsewhere", text)
 		}
 	}
-	if n := len(u.Attributes.packed); n > len(stored)*45/100 {
-		t.Errorf("a document of %d bytes takes %d", len(stored), n)
+	if n := len(u.Attributes.packed); n > len(sampleDocument)*45/100 {
+		t.Errorf("a document of %d bytes takes %d", len(sampleDocument), n)
 	}
 }
 
-func TestDocument_Member(t *testing.T) {
+func TestDocument_LookupString(t *testing.T) {
 	inner := `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"a","emails":[{"value":"b","displayName":"c"}]}`
 	for name, c := range map[string]struct {
 		document, member, want string
-		ok, sure               bool
+		ok, certain            bool
 	}{
-		"first of its kind":              {stored, "userName", "bjensen@acme.example", true, true},
-		"behind the name":                {stored, "displayName", "Babs Jensen", true, true},
-		"behind another text":            {stored, "title", "Tour Guide", true, true},
-		"not there":                      {stored, "nickName", "", false, true},
+		"first of its kind":              {sampleDocument, "userName", "bjensen@acme.example", true, true},
+		"behind the name":                {sampleDocument, "displayName", "Babs Jensen", true, true},
+		"behind another text":            {sampleDocument, "title", "Tour Guide", true, true},
+		"not there":                      {sampleDocument, "nickName", "", false, true},
 		"in another object":              {inner, "displayName", "", false, false},
 		"with an escape":                 {`{"userName":"a\"b"}`, "userName", "", false, false},
-		"of a name that no document has": {stored, "shoeSize", "", false, false},
+		"of a name that no document has": {sampleDocument, "shoeSize", "", false, false},
 		"in no document":                 {"", "userName", "", false, false},
 		"cut off":                        {`{"userName":"a`, "userName", "", false, false},
 	} {
-		if text, ok, sure := Pack(c.document).Member(c.member); text != c.want || ok != c.ok || sure != c.sure {
-			t.Errorf("%s: %q, %v, %v", name, text, ok, sure)
+		if text, ok, certain := Pack(c.document).LookupString(c.member); text != c.want || ok != c.ok || certain != c.certain {
+			t.Errorf("%s: %q, %v, %v", name, text, ok, certain)
 		}
 	}
 }
@@ -87,18 +87,18 @@ func BenchmarkDocument(b *testing.B) {
 		u := &User{ID: "2819c223", UserName: "bjensen@acme.example", UserNameKey: "bjensen@acme.example", DisplayName: "Babs Jensen", Emails: []string{"bjensen@acme.example"}}
 		b.ReportAllocs()
 		for b.Loop() {
-			u.Keep(stored)
+			u.SetDocument(sampleDocument)
 		}
 	})
 	b.Run("member", func(b *testing.B) {
-		d := Pack(stored)
+		d := Pack(sampleDocument)
 		b.ReportAllocs()
 		for b.Loop() {
-			d.Member("displayName")
+			d.LookupString("displayName")
 		}
 	})
 	b.Run("unpack", func(b *testing.B) {
-		d, out := Pack(stored), make([]byte, 0, len(stored))
+		d, out := Pack(sampleDocument), make([]byte, 0, len(sampleDocument))
 		b.ReportAllocs()
 		for b.Loop() {
 			d.Append(out)

@@ -31,13 +31,13 @@ const (
 func (s DomainState) String() string { return nameOf(s, []string{"pending", "verified", "lost"}) }
 
 const (
-	// DomainRecheck is how often a verified domain is looked at again.
-	DomainRecheck = 7 * day
-	// domainMisses in a row over domainGrace lose a domain.
-	domainMisses = 3
-	domainGrace  = 7 * day
-	// domainRetry is how soon a check that found nothing is repeated.
-	domainRetry = day
+	// DomainRecheckInterval is how often a verified domain is looked at again.
+	DomainRecheckInterval = 7 * day
+	// maxDomainMisses in a row over domainGracePeriod lose a domain.
+	maxDomainMisses   = 3
+	domainGracePeriod = 7 * day
+	// domainRetryInterval is how soon a check that found nothing is repeated.
+	domainRetryInterval = day
 
 	// MaxChallenge bounds the text of a challenge, which is one string of a TXT record (RFC 1035 §3.3.14).
 	MaxChallenge = 255
@@ -46,15 +46,15 @@ const (
 // ChallengeName is where the TXT record of a proof is looked for.
 func ChallengeName(domain string) string { return "_domicile-challenge." + domain }
 
-// Due reports whether a verified domain should be looked at again.
-func (d *Domain) Due(now Time) bool {
+// IsCheckDue reports whether a verified domain should be looked at again.
+func (d *Domain) IsCheckDue(now Time) bool {
 	if d.State != DomainVerified {
 		return false
 	}
 	if d.Misses > 0 {
-		return now >= d.Checked+domainRetry
+		return now >= d.Checked+domainRetryInterval
 	}
-	return now >= d.Checked+DomainRecheck
+	return now >= d.Checked+DomainRecheckInterval
 }
 
 // AfterCheck returns the domain after one check of its record.
@@ -73,7 +73,7 @@ func (d Domain) AfterCheck(found bool, now Time) Domain {
 	if d.Misses++; d.Misses == 1 {
 		d.Missing = now
 	}
-	if d.Misses >= domainMisses && now >= d.Missing+domainGrace {
+	if d.Misses >= maxDomainMisses && now >= d.Missing+domainGracePeriod {
 		d.State = DomainLost
 	}
 	return d

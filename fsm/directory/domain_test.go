@@ -28,12 +28,12 @@ func TestDomain_AfterCheck(t *testing.T) {
 	} {
 		var d directory.Domain
 		for _, check := range c.checks {
-			d = d.AfterCheck(check.found, check.day*aDay)
+			d = d.AfterCheck(check.found, check.day*oneDay)
 		}
 		if d.State != c.state || d.Misses != c.misses {
 			t.Errorf("%s: %s after %d misses, want %s after %d", name, d.State, d.Misses, c.state, c.misses)
 		}
-		if len(c.checks) > 0 && d.Checked != c.checks[len(c.checks)-1].day*aDay {
+		if len(c.checks) > 0 && d.Checked != c.checks[len(c.checks)-1].day*oneDay {
 			t.Errorf("%s: checked at %d", name, d.Checked)
 		}
 		if d.State == directory.DomainVerified != (d.Verified > 0) && d.State != directory.DomainLost {
@@ -42,7 +42,7 @@ func TestDomain_AfterCheck(t *testing.T) {
 	}
 }
 
-func TestDomain_Due(t *testing.T) {
+func TestDomain_IsCheckDue(t *testing.T) {
 	for _, c := range []struct {
 		domain directory.Domain
 		days   directory.Time
@@ -55,8 +55,8 @@ func TestDomain_Due(t *testing.T) {
 		{directory.Domain{State: directory.DomainVerified, Misses: 1}, 0, false},
 		{directory.Domain{State: directory.DomainVerified, Misses: 1}, 1, true},
 	} {
-		c.domain.Checked = 100 * aDay
-		if got := c.domain.Due((100 + c.days) * aDay); got != c.want {
+		c.domain.Checked = 100 * oneDay
+		if got := c.domain.IsCheckDue((100 + c.days) * oneDay); got != c.want {
 			t.Errorf("%s with %d misses after %d days: due %v", c.domain.State, c.domain.Misses, c.days, got)
 		}
 	}

@@ -14,8 +14,8 @@ type ErasedUser struct {
 	Hash         string
 }
 
-// ErasedLife is how long an erasure is remembered. It is longer than backups should be kept.
-const ErasedLife = 400 * day
+// ErasedRetention is how long an erasure is remembered. It is longer than backups should be kept.
+const ErasedRetention = 400 * day
 
 // FormerName is a user name, address or external id that a user no longer has. Erasing the user finds log rows by it.
 type FormerName struct {
@@ -55,8 +55,8 @@ func SearchKey(text string) string {
 	return LowerASCII(text)
 }
 
-// Mentions returns the search keys of the values by which the row may identify a person, sorted.
-func (r *SyncRow) Mentions() []string {
+// SearchKeys returns the search keys of the values by which the row may identify a person, sorted.
+func (r *SyncRow) SearchKeys() []string {
 	var keys []string
 	if r.Resource != "Group" {
 		keys = append(keys, SearchKey(string(r.ID)))
@@ -65,23 +65,23 @@ func (r *SyncRow) Mentions() []string {
 		}
 	}
 	for _, text := range []string{r.Detail, r.Document, r.Operations} {
-		keys = appendValues(keys, text)
+		keys = appendSearchKeys(keys, text)
 	}
 	for _, text := range r.LeftOut {
-		keys = appendValues(keys, text)
+		keys = appendSearchKeys(keys, text)
 	}
 	slices.Sort(keys)
 	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return key == "" || key == Erased })
 }
 
-// appendValues appends the search keys of the quoted strings and the e-mail addresses in a text. The text may be JSON, a filter, a message, or a
+// appendSearchKeys appends the search keys of the quoted strings and the e-mail addresses in a text. The text may be JSON, a filter, a message, or a
 // truncated part of one, so it is split at quotes and not parsed.
-func appendValues(keys []string, text string) []string {
+func appendSearchKeys(keys []string, text string) []string {
 	for text != "" {
 		var part string
 		part, text, _ = strings.Cut(text, `"`)
 		if strings.Contains(part, "@") {
-			for word := range strings.FieldsFuncSeq(SearchKey(part), endsAddress) {
+			for word := range strings.FieldsFuncSeq(SearchKey(part), isEmailDelimiter) {
 				if strings.Contains(word, "@") {
 					keys = append(keys, strings.Trim(word, ".'"))
 				}
@@ -95,7 +95,7 @@ func appendValues(keys []string, text string) []string {
 	return keys
 }
 
-func endsAddress(c rune) bool { return c <= ' ' || strings.ContainsRune(",;:<>()[]=/?", c) }
+func isEmailDelimiter(c rune) bool { return c <= ' ' || strings.ContainsRune(",;:<>()[]=/?", c) }
 
 // DropRequest removes the row's copy of the request and of the resource.
 func (r *SyncRow) DropRequest() {
@@ -107,7 +107,7 @@ func (r *SyncRow) DropRequest() {
 func (r *SyncRow) DropMention(key string) {
 	r.DropRequest()
 	switch {
-	case !slices.Contains(appendValues(nil, r.Detail), key):
+	case !slices.Contains(appendSearchKeys(nil, r.Detail), key):
 	case r.FailedDeactivation():
 		r.Detail = NotDeactivated + Erased
 	default:

@@ -91,11 +91,11 @@ func (e *Error) Message() message.Message {
 	return m
 }
 
-// Together returns several refusals of one request as one: the first, with the others beside it. What is not an *Error, or no fault of the
+// JoinErrors returns several refusals of one request as one: the first, with the others beside it. What is not an *Error, or no fault of the
 // request, is returned alone.
-func Together(refusals ...error) error {
+func JoinErrors(errs ...error) error {
 	var all []*Error
-	for _, err := range refusals {
+	for _, err := range errs {
 		if err == nil {
 			continue
 		}
@@ -103,9 +103,9 @@ func Together(refusals ...error) error {
 		if !ok || e.Kind != KindInvalid && e.Kind != KindConflict {
 			return err
 		}
-		alone := *e
-		alone.Also = nil
-		all = append(append(all, &alone), e.Also...)
+		single := *e
+		single.Also = nil
+		all = append(append(all, &single), e.Also...)
 	}
 	if len(all) == 0 {
 		return nil

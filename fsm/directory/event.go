@@ -5,8 +5,8 @@ type EventKind uint8
 
 // The kinds of events.
 const (
-	// EventsGone are none: the row is the place of what happened to an organization that is deleted.
-	EventsGone         EventKind = 0
+	// EventPlaceholder are none: the row is the place of what happened to an organization that is deleted.
+	EventPlaceholder   EventKind = 0
 	UserCreated        EventKind = 1
 	UserUpdated        EventKind = 2
 	UserActivated      EventKind = 3
@@ -60,9 +60,9 @@ func (k EventKind) String() string {
 	return ""
 }
 
-// Outlives reports whether rows of the kind stay when their organization is gone. They are in the region's feed only.
-func (k EventKind) Outlives() bool {
-	return k == EventsGone || k == OrganizationDeleted || k == OrganizationMoved
+// OutlivesOrganization reports whether rows of the kind stay when their organization is gone. They are in the region's feed only.
+func (k EventKind) OutlivesOrganization() bool {
+	return k == EventPlaceholder || k == OrganizationDeleted || k == OrganizationMoved
 }
 
 // EventPosition is the place of an event in the feed of the region and of its organization. Its time tells it from an event that had the same
@@ -97,22 +97,22 @@ type EventRow struct {
 	Reference     string     // the reference id of the user, team or organization that it is about, as it is then
 }
 
-// Events counts the events of the row.
-func (r *EventRow) Events() int {
-	if r.Kind == EventsGone {
+// EventCount counts the events of the row.
+func (r *EventRow) EventCount() int {
+	if r.Kind == EventPlaceholder {
 		return 0
 	}
 	return max(1, len(r.People))
 }
 
-// Place is that of one of its events, counted from 0.
-func (r *EventRow) Place(i int) EventPosition {
+// PositionOf is that of one of its events, counted from 0.
+func (r *EventRow) PositionOf(i int) EventPosition {
 	return EventPosition{r.Seq, r.Ordinal + uint32(i), r.At} //nolint:gosec // as many as Ordinal counts
 }
 
-// Last is the place of the last event of the row.
-func (r *EventRow) Last() EventPosition {
-	return r.Place(max(1, r.Events()) - 1)
+// LastPosition is the place of the last event of the row.
+func (r *EventRow) LastPosition() EventPosition {
+	return r.PositionOf(max(1, r.EventCount()) - 1)
 }
 
 // Size is about how many bytes of memory the row takes.
@@ -130,5 +130,5 @@ const (
 	defaultEventMegabytes = 8
 )
 
-// FullFeeds bounds the events of a whole cluster: to as much as this many organizations may have.
-const FullFeeds = 128
+// MaxFullFeeds bounds the events of a whole cluster: to as much as this many organizations may have.
+const MaxFullFeeds = 128

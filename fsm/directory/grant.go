@@ -24,7 +24,7 @@ func (g *Grant) Expired(now Time) bool { return g.Expires != 0 && now >= g.Expir
 // Validate checks the role and the end against where they are given.
 func (g *Grant) Validate() error {
 	switch {
-	case g.Team != "" && !g.Role.InTeam():
+	case g.Team != "" && !g.Role.IsTeamRole():
 		return Errorf(KindInvalid, "role", "the role in a team is member or administrator")
 	case g.Team == "" && g.Override:
 		return Errorf(KindInvalid, "override", "only a role in a team can be overridden")
@@ -46,21 +46,21 @@ const (
 func CompareGrants(a, b *Grant) int {
 	switch {
 	case a.User != b.User:
-		return order(a.User < b.User)
+		return compareResult(a.User < b.User)
 	case a.Team != b.Team:
-		return order(a.Team < b.Team)
+		return compareResult(a.Team < b.Team)
 	case a.Override != b.Override:
-		return order(b.Override)
+		return compareResult(b.Override)
 	case a.Converted != b.Converted:
-		return order(b.Converted)
+		return compareResult(b.Converted)
 	case a.Team != "":
 		return 0
 	}
-	return cmp.Compare(a.Role.unranked(), b.Role.unranked())
+	return cmp.Compare(a.Role.customID(), b.Role.customID())
 }
 
-func order(before bool) int {
-	if before {
+func compareResult(less bool) int {
+	if less {
 		return -1
 	}
 	return 1

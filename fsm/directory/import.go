@@ -13,8 +13,8 @@ type Imported struct {
 	// SCIMID is the id by which the identity provider knows the resource; empty: ID. It never becomes ID, which is unique in the region:
 	// a user and a group may both have been 1, and so may the users of two organizations.
 	SCIMID string
-	// Waits says that the person becomes the identity provider's when it creates a user with their address.
-	Waits bool
+	// AwaitsProvisioning says that the person becomes the identity provider's when it creates a user with their address.
+	AwaitsProvisioning bool
 	// UnverifiedEmail is the address that the source had not verified. It is empty if there is none, or if it was verified since.
 	UnverifiedEmail string
 }
@@ -29,15 +29,15 @@ const (
 
 // ValidateSCIMID wants an id that stands in JSON as it is, and in a path as one segment.
 func ValidateSCIMID(id string) error {
-	odd := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"\/%?#`, r) }
-	if id == "" || len(id) > maxSCIMID || id[0] == '.' || strings.HasPrefix(id, "bulkId:") || strings.ContainsFunc(id, odd) {
+	isInvalid := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"\/%?#`, r) }
+	if id == "" || len(id) > maxSCIMID || id[0] == '.' || strings.HasPrefix(id, "bulkId:") || strings.ContainsFunc(id, isInvalid) {
 		return Errorf(KindInvalid, "scim_id", `a SCIM id has 1 to %d ASCII characters, no space and none of "\/%%?#, and no dot in front`, maxSCIMID)
 	}
 	return nil
 }
 
-// ownRoots are the first segments of the service's own paths.
-var ownRoots = []string{
+// reservedPathRoots are the first segments of the service's own paths.
+var reservedPathRoots = []string{
 	".well-known", "account", "api", "auth", "backchannel-logout", "console", "enter", "frontchannel-logout", "language", "login", "logout",
 	"oauth", "oidc", "organizations", "region", "revoke", "signin-oidc", "static",
 }
@@ -48,12 +48,12 @@ func ValidateSCIMPath(path string) error {
 		return nil
 	}
 	segments := strings.Split(strings.ToLower(path), "/")
-	odd := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"\%?#`, r) }
-	dots := func(segment string) bool { return strings.Trim(segment, ".") == "" }
-	if len(segments) < 2 || segments[0] != "" || len(path) > maxSCIMPath || strings.ContainsFunc(path, odd) || slices.ContainsFunc(segments[1:], dots) {
+	isInvalid := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"\%?#`, r) }
+	isEmptyOrDots := func(segment string) bool { return strings.Trim(segment, ".") == "" }
+	if len(segments) < 2 || segments[0] != "" || len(path) > maxSCIMPath || strings.ContainsFunc(path, isInvalid) || slices.ContainsFunc(segments[1:], isEmptyOrDots) {
 		return Errorf(KindInvalid, "scim_path", "scim_path must be a path like /scim/v2, of at most %d characters", maxSCIMPath)
 	}
-	if slices.Contains(ownRoots, segments[1]) && !slices.Contains(segments, "scim") && !slices.Contains(segments, "scim2") {
+	if slices.Contains(reservedPathRoots, segments[1]) && !slices.Contains(segments, "scim") && !slices.Contains(segments, "scim2") {
 		return Errorf(KindInvalid, "scim_path", "the service has addresses of its own below /%s: let your proxy rewrite the path to /scim/v2", segments[1])
 	}
 	return nil

@@ -12,8 +12,8 @@ type Invitation struct {
 // Expired reports whether the invitation is over at now.
 func (i *Invitation) Expired(now Time) bool { return i.Expires != 0 && now >= i.Expires }
 
-// InvitationPause is how long after one mail with the link another may be asked for.
-const InvitationPause = Time(60_000_000)
+// InvitationResendInterval is how long after one mail with the link another may be asked for.
+const InvitationResendInterval = Time(60_000_000)
 
-// ReturnLife is for how long inviting somebody whom the identity provider deactivated or deleted wants an owner's confirmation.
-const ReturnLife = 30 * day
+// ReinviteConfirmationPeriod is for how long inviting somebody whom the identity provider deactivated or deleted wants an owner's confirmation.
+const ReinviteConfirmationPeriod = 30 * day

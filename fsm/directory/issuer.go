@@ -27,7 +27,7 @@ func CheckAuthority(authority string) error {
 		return Errorf(KindInvalid, "issuer",
 			"the issuer has a placeholder for the tenant, so it accepts the accounts of every tenant; use the address with your own tenant's id")
 	}
-	if idp.Of(authority).ID != "entra" {
+	if idp.ByIssuer(authority).ID != "entra" {
 		return nil
 	}
 	tenant, _ := entraTenant(u)
@@ -39,44 +39,44 @@ func CheckAuthority(authority string) error {
 	return nil
 }
 
-// AdoptIssuer returns the issuer of a connection whose owner typed an authority where a discovery document names an issuer:
+// ResolveIssuer returns the issuer of a connection whose owner typed an authority where a discovery document names an issuer:
 // the document's, which may differ by a slash at the end only. Entra ID's may differ more: version 1.0 has a host of its own
 // for the same tenant, and a tenant that was named by a domain gets its id. The error is of KindInvalid, field "issuer".
-func AdoptIssuer(authority, issuer string) (string, error) {
+func ResolveIssuer(authority, issuer string) (string, error) {
 	if err := CheckAuthority(authority); err != nil {
 		return "", err
 	}
 	if err := CheckAuthority(issuer); err != nil {
 		return "", err
 	}
-	if strings.TrimSuffix(authority, "/") == strings.TrimSuffix(issuer, "/") || entraPair(authority, issuer) {
+	if strings.TrimSuffix(authority, "/") == strings.TrimSuffix(issuer, "/") || isEntraAlias(authority, issuer) {
 		return issuer, nil
 	}
 	return "", Errorf(KindInvalid, "issuer",
-		"the discovery document names another issuer, %q; give that one if it is yours", Cut(issuer, maxIssuerShown))
+		"the discovery document names another issuer, %q; give that one if it is yours", Truncate(issuer, maxIssuerInError))
 }
 
-const maxIssuerShown = 200
+const maxIssuerInError = 200
 
-// entraPair reports whether Entra ID answers for an authority with an issuer that is spelt otherwise.
-func entraPair(authority, issuer string) bool {
-	typed, err := url.Parse(authority)
-	if err != nil || typed.Scheme != "https" || typed.Host != entraHost {
+// isEntraAlias reports whether Entra ID answers for an authority with an issuer that is spelt otherwise.
+func isEntraAlias(authority, issuer string) bool {
+	authorityURL, err := url.Parse(authority)
+	if err != nil || authorityURL.Scheme != "https" || authorityURL.Host != entraHost {
 		return false
 	}
-	named, err := url.Parse(issuer)
-	if err != nil || named.Scheme != "https" {
+	issuerURL, err := url.Parse(issuer)
+	if err != nil || issuerURL.Scheme != "https" {
 		return false
 	}
-	typedTenant, typedRest := entraTenant(typed)
-	tenant, rest := entraTenant(named)
+	authorityTenant, authorityRest := entraTenant(authorityURL)
+	tenant, rest := entraTenant(issuerURL)
 	switch {
-	case !isGUID(tenant) || typedRest != rest:
+	case !isGUID(tenant) || authorityRest != rest:
 		return false
-	case named.Host == entraV1Host:
-		return rest == "" && typedTenant == tenant
+	case issuerURL.Host == entraV1Host:
+		return rest == "" && authorityTenant == tenant
 	default:
-		return named.Host == entraHost && rest == "v2.0" && ValidateDomain(typedTenant) == nil
+		return issuerURL.Host == entraHost && rest == "v2.0" && ValidateDomain(authorityTenant) == nil
 	}
 }
 

@@ -27,7 +27,7 @@ func TestCheckAuthority(t *testing.T) {
 	}
 }
 
-func TestAdoptIssuer(t *testing.T) {
+func TestResolveIssuer(t *testing.T) {
 	const entra = "https://login.microsoftonline.com/"
 	const other = "7a9b1c1e-0000-4000-8000-000000000002"
 	for _, test := range []struct {
@@ -54,7 +54,7 @@ func TestAdoptIssuer(t *testing.T) {
 		{entra + "organizations/v2.0", entra + tenant + "/v2.0", false},
 		{"https://idp.example", "https://idp.example/{tenantid}", false},
 	} {
-		got, err := directory.AdoptIssuer(test.authority, test.issuer)
+		got, err := directory.ResolveIssuer(test.authority, test.issuer)
 		if (err == nil) != test.ok || test.ok && got != test.issuer {
 			t.Errorf("%s with %s: %q, %v", test.authority, test.issuer, got, err)
 		}
@@ -80,13 +80,13 @@ func FuzzAdoptIssuer(f *testing.F) {
 	f.Add("https://login.microsoftonline.com/acme.example/v2.0", "https://login.microsoftonline.com/"+tenant+"/v2.0")
 	f.Add("https://idp.example", "https://idp.example/")
 	f.Fuzz(func(t *testing.T, authority, issuer string) {
-		adopted, err := directory.AdoptIssuer(authority, issuer)
+		adopted, err := directory.ResolveIssuer(authority, issuer)
 		if err != nil {
 			return
 		}
-		own := strings.TrimSuffix(authority, "/") == strings.TrimSuffix(adopted, "/")
+		matches := strings.TrimSuffix(authority, "/") == strings.TrimSuffix(adopted, "/")
 		microsoft := strings.HasPrefix(adopted, "https://login.microsoftonline.com/") || strings.HasPrefix(adopted, "https://sts.windows.net/")
-		if adopted != issuer || !own && !microsoft || strings.Contains(strings.ToLower(adopted), "{tenantid}") {
+		if adopted != issuer || !matches && !microsoft || strings.Contains(strings.ToLower(adopted), "{tenantid}") {
 			t.Errorf("%q with %q adopts %q", authority, issuer, adopted)
 		}
 	})

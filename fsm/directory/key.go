@@ -6,22 +6,22 @@ import "slices"
 type KeyKind uint8
 
 const (
-	// KeyOfProgram is sent by a program with each request.
-	KeyOfProgram KeyKind = 0
-	// KeyOfGuest is in a link for somebody without an account, who sets up the organization's identity provider: a set-up link.
-	KeyOfGuest KeyKind = 1
-	// KeyOfBrowser is in a link that opens the console once, with the rights of the person who made the link.
-	KeyOfBrowser KeyKind = 2
+	// KeyAPI is sent by a program with each request.
+	KeyAPI KeyKind = 0
+	// KeySetupLink is in a link for somebody without an account, who sets up the organization's identity provider: a set-up link.
+	KeySetupLink KeyKind = 1
+	// KeyConsoleLink is in a link that opens the console once, with the rights of the person who made the link.
+	KeyConsoleLink KeyKind = 2
 )
 
 const (
 	// MaxKeys bounds the keys of each kind that an organization has, and those of the region itself.
 	MaxKeys = 100
-	// MaxKeyLife is how far away the end of a key may be: five years.
-	MaxKeyLife Time = 5 * 366 * 24 * 3600 * 1_000_000
+	// MaxKeyLifetime is how far away the end of a key may be: five years.
+	MaxKeyLifetime Time = 5 * 366 * 24 * 3600 * 1_000_000
 
-	maxKeyRights        = 50
-	maxKeyRight         = 64
+	maxKeyPermissions   = 50
+	maxPermissionLength = 64
 	maxKeyOrganizations = 100
 	maxReturnURL        = 2048
 )
@@ -62,8 +62,8 @@ type KeyFields struct {
 	SeparateOwners bool
 }
 
-// EffectiveRights returns the key's rights, including those that it has because of its age.
-func (k *Key) EffectiveRights() []string {
+// EffectivePermissions returns the key's rights, including those that it has because of its age.
+func (k *Key) EffectivePermissions() []string {
 	if k.SeparateOwners || !slices.Contains(k.Rights, "people:write") || slices.Contains(k.Rights, "owners:write") {
 		return k.Rights
 	}
@@ -76,24 +76,24 @@ func (k *Key) Expired(now Time) bool { return now >= k.Expires }
 // Validate checks what was chosen about a key that is made now.
 func (k *Key) Validate(now Time) error {
 	switch {
-	case k.Kind > KeyOfBrowser:
+	case k.Kind > KeyConsoleLink:
 		return Errorf(KindInvalid, "kind", "there is no key of kind %d", k.Kind)
 	case k.Name == "" || len(k.Name) > maxNameLength:
 		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)
-	case len(k.Rights) == 0 && k.Kind != KeyOfBrowser, len(k.Rights) > maxKeyRights:
-		return Errorf(KindInvalid, "rights", "choose 1 to %d rights for the key", maxKeyRights)
+	case len(k.Rights) == 0 && k.Kind != KeyConsoleLink, len(k.Rights) > maxKeyPermissions:
+		return Errorf(KindInvalid, "rights", "choose 1 to %d rights for the key", maxKeyPermissions)
 	case len(k.Organizations) > maxKeyOrganizations || k.Organization != "" && len(k.Organizations) > 0:
 		return Errorf(KindInvalid, "organizations", "a key of the region may be limited to at most %d organizations", maxKeyOrganizations)
 	case len(k.ReturnURL) > maxReturnURL:
 		return Errorf(KindInvalid, "return_url", "%s must have at most %d characters", "return_url", maxReturnURL)
 	case k.Expires <= now:
 		return Errorf(KindInvalid, "expires_at", "%s must be in the future", "expires_at")
-	case k.Expires > now+MaxKeyLife:
+	case k.Expires > now+MaxKeyLifetime:
 		return Errorf(KindInvalid, "expires_at", "%s must be within five years", "expires_at")
 	}
-	for _, right := range k.Rights {
-		if right == "" || len(right) > maxKeyRight {
-			return Errorf(KindInvalid, "rights", "a right has 1 to %d characters", maxKeyRight)
+	for _, permission := range k.Rights {
+		if permission == "" || len(permission) > maxPermissionLength {
+			return Errorf(KindInvalid, "rights", "a right has 1 to %d characters", maxPermissionLength)
 		}
 	}
 	return nil

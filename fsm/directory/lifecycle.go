@@ -31,7 +31,7 @@ func (u *User) RenameTarget() (string, bool) {
 // ReplaceUserName returns a canonical SCIM document with another userName at its top level, and false (and the document as
 // it is) where it has none or is not a JSON object.
 func ReplaceUserName(attributes, name string) (string, bool) {
-	from, to, ok := outerValue(attributes, "userName")
+	from, to, ok := findTopLevelString(attributes, "userName")
 	if !ok {
 		return attributes, false
 	}
@@ -40,10 +40,10 @@ func ReplaceUserName(attributes, name string) (string, bool) {
 
 // WithDisplayName returns a canonical SCIM document of a user with another displayName.
 func WithDisplayName(attributes, name string) string {
-	if from, to, ok := outerValue(attributes, "displayName"); ok {
+	if from, to, ok := findTopLevelString(attributes, "displayName"); ok {
 		return attributes[:from] + quote(name) + attributes[to:]
 	}
-	if _, to, ok := outerValue(attributes, "userName"); ok {
+	if _, to, ok := findTopLevelString(attributes, "userName"); ok {
 		return attributes[:to] + `,"displayName":` + quote(name) + attributes[to:]
 	}
 	return attributes
@@ -55,7 +55,7 @@ func WithActive(attributes string, active bool) string {
 	if active {
 		from, to = to, from
 	}
-	for text, end := range outerTexts(attributes) {
+	for text, end := range topLevelStrings(attributes) {
 		if text == `"active"` && strings.HasPrefix(attributes[end:], from) {
 			return attributes[:end] + to + attributes[end+len(from):]
 		}
@@ -66,23 +66,23 @@ func WithActive(attributes string, active bool) string {
 // WithEmail returns a canonical SCIM document of a user with one e-mail address, in place of all that it has.
 func WithEmail(attributes, address string) string {
 	emails := `"emails":[{"value":` + quote(address) + `,"type":"work","primary":true}]`
-	for text, end := range outerTexts(attributes) {
+	for text, end := range topLevelStrings(attributes) {
 		if text == `"emails"` && strings.HasPrefix(attributes[end:], ":[") {
-			return attributes[:end-len(text)] + emails + attributes[listEnd(attributes, end+1):]
+			return attributes[:end-len(text)] + emails + attributes[arrayEnd(attributes, end+1):]
 		}
 	}
-	if _, to, ok := outerValue(attributes, "userName"); ok {
+	if _, to, ok := findTopLevelString(attributes, "userName"); ok {
 		return attributes[:to] + "," + emails + attributes[to:]
 	}
 	return attributes
 }
 
-// listEnd returns the position after the JSON list that begins at i.
-func listEnd(s string, i int) int {
+// arrayEnd returns the position after the JSON list that begins at i.
+func arrayEnd(s string, i int) int {
 	for depth := 0; i < len(s); i++ {
 		switch s[i] {
 		case '"':
-			i = textEnd(s, i) - 1
+			i = stringEnd(s, i) - 1
 		case '[', '{':
 			depth++
 		case ']', '}':
@@ -94,21 +94,21 @@ func listEnd(s string, i int) int {
 	return len(s)
 }
 
-// outerValue finds the text that a member of a JSON object has.
-func outerValue(s, member string) (from, to int, ok bool) {
-	for text, end := range outerTexts(s) {
+// findTopLevelString finds the text that a member of a JSON object has.
+func findTopLevelString(s, member string) (from, to int, ok bool) {
+	for text, end := range topLevelStrings(s) {
 		if text != `"`+member+`"` {
 			continue
 		}
-		if from, to, ok = textValue(s, end); ok {
+		if from, to, ok = findStringValue(s, end); ok {
 			return from, to, true
 		}
 	}
 	return 0, 0, false
 }
 
-// outerTexts iterates over the strings that stand directly in a JSON object, names and values alike, and where each ends.
-func outerTexts(s string) iter.Seq2[string, int] {
+// topLevelStrings iterates over the strings that stand directly in a JSON object, names and values alike, and where each ends.
+func topLevelStrings(s string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		depth := 0
 		for i := 0; i < len(s); {
@@ -118,7 +118,7 @@ func outerTexts(s string) iter.Seq2[string, int] {
 			case '}', ']':
 				depth--
 			case '"':
-				end := textEnd(s, i)
+				end := stringEnd(s, i)
 				if depth == 1 && !yield(s[i:end], end) {
 					return
 				}
@@ -130,8 +130,8 @@ func outerTexts(s string) iter.Seq2[string, int] {
 	}
 }
 
-// textEnd returns the position after the JSON string that begins at start.
-func textEnd(s string, start int) int {
+// stringEnd returns the position after the JSON string that begins at start.
+func stringEnd(s string, start int) int {
 	for i := start + 1; i < len(s); i++ {
 		switch s[i] {
 		case '\\':
@@ -143,8 +143,8 @@ func textEnd(s string, start int) int {
 	return len(s)
 }
 
-// textValue finds the JSON string that follows a key which ends at i.
-func textValue(s string, i int) (from, to int, ok bool) {
+// findStringValue finds the JSON string that follows a key which ends at i.
+func findStringValue(s string, i int) (from, to int, ok bool) {
 	rest := strings.TrimLeft(s[i:], " \t\r\n")
 	if !strings.HasPrefix(rest, ":") {
 		return 0, 0, false
@@ -154,7 +154,7 @@ func textValue(s string, i int) (from, to int, ok bool) {
 	if !strings.HasPrefix(rest, `"`) {
 		return 0, 0, false
 	}
-	return from, textEnd(s, from), true
+	return from, stringEnd(s, from), true
 }
 
 // quote returns a JSON string in which only what JSON demands is escaped, as canonical documents have them.

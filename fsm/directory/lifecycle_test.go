@@ -78,8 +78,8 @@ func FuzzReplaceUserName(f *testing.F) {
 
 func TestRenameTarget(t *testing.T) {
 	for name, c := range map[string]struct {
-		user  directory.User
-		moves bool
+		user    directory.User
+		renamed bool
 	}{
 		"other name":   {directory.User{Source: directory.SourceSCIM, UserNameKey: "a", Emails: []string{"a@x", "b@x"}}, true},
 		"invited":      {directory.User{Source: directory.SourceInvited, UserNameKey: "a", Emails: []string{"a@x"}}, true},
@@ -88,13 +88,13 @@ func TestRenameTarget(t *testing.T) {
 		"second only":  {directory.User{Source: directory.SourceSCIM, UserNameKey: "b@x", Emails: []string{"a@x", "b@x"}}, true},
 		"nothing else": {directory.User{Source: directory.SourceSCIM, UserNameKey: "a"}, false},
 	} {
-		if to, moves := c.user.RenameTarget(); moves != c.moves || moves && to != "a@x" {
-			t.Errorf("%s: %q %v", name, to, moves)
+		if to, renamed := c.user.RenameTarget(); renamed != c.renamed || renamed && to != "a@x" {
+			t.Errorf("%s: %q %v", name, to, renamed)
 		}
 	}
 }
 
-func TestSyncMethod_names(t *testing.T) {
+func TestSyncMethod_namesRoundTrip(t *testing.T) {
 	want := []string{"", "GET", "POST", "PUT", "PATCH", "DELETE", "convert", "rename", "restore", "erase", ""}
 	for i, name := range want {
 		if got := directory.SyncMethod(i).String(); got != name {
@@ -107,7 +107,7 @@ func TestSyncMethod_names(t *testing.T) {
 }
 
 // The widest row that somebody may send fits after Fit, and what fits stays as it is.
-func TestSyncRow_Fit(t *testing.T) {
+func TestSyncRow_Truncate(t *testing.T) {
 	long := strings.Repeat("é", 5000)
 	list := make([]string, 99)
 	for i := range list {
@@ -117,24 +117,24 @@ func TestSyncRow_Fit(t *testing.T) {
 		Actor: long, Resource: long, ID: directory.ResourceID(long), Name: long, Detail: long, ScimType: long, Document: long,
 		SyncNote: directory.SyncNote{Request: long, Client: long, Operations: long, Changes: list, Quirks: list},
 	}
-	fit := row.Fit()
+	truncated := row.Truncate()
 	for name, c := range map[string]struct {
 		text string
 		max  int
 	}{
-		"actor": {fit.Actor, 200}, "resource": {fit.Resource, 64}, "id": {string(fit.ID), 128}, "name": {fit.Name, 200},
-		"detail": {fit.Detail, 500}, "type": {fit.ScimType, 64}, "request": {fit.Request, 64}, "client": {fit.Client, 80},
-		"operations": {fit.Operations, 2048}, "change": {fit.Changes[29], 200}, "quirk": {fit.Quirks[19], 200},
+		"actor": {truncated.Actor, 200}, "resource": {truncated.Resource, 64}, "id": {string(truncated.ID), 128}, "name": {truncated.Name, 200},
+		"detail": {truncated.Detail, 500}, "type": {truncated.ScimType, 64}, "request": {truncated.Request, 64}, "client": {truncated.Client, 80},
+		"operations": {truncated.Operations, 2048}, "change": {truncated.Changes[29], 200}, "quirk": {truncated.Quirks[19], 200},
 	} {
 		if len(c.text) > c.max || len(c.text) < c.max-5 || !utf8.ValidString(c.text) || !strings.HasSuffix(c.text, "…") {
 			t.Errorf("%s has %d bytes: %q", name, len(c.text), c.text)
 		}
 	}
-	if len(fit.Changes) != 30 || len(fit.Quirks) != 20 || fit.Document != "" || list[0] != long {
-		t.Errorf("%d changes, %d quirks, %d bytes of document", len(fit.Changes), len(fit.Quirks), len(fit.Document))
+	if len(truncated.Changes) != 30 || len(truncated.Quirks) != 20 || truncated.Document != "" || list[0] != long {
+		t.Errorf("%d changes, %d quirks, %d bytes of document", len(truncated.Changes), len(truncated.Quirks), len(truncated.Document))
 	}
-	again := fit.Fit()
-	if again.Detail != fit.Detail || len(again.Changes) != 30 {
+	twice := truncated.Truncate()
+	if twice.Detail != truncated.Detail || len(twice.Changes) != 30 {
 		t.Error("a row that fits was cut again")
 	}
 }

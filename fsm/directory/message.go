@@ -26,18 +26,18 @@ const (
 	// MessageConnection tells that the operator put or deleted a connection without a request, or that its provider signs otherwise
 	// than before; Subject is its id, Detail what changed, "deleted", or one of the two below.
 	MessageConnection MessageKind = 9
-	// MessageRootMoved tells the root user's address before that there is another one, and how to take that back; Subject is the
-	// address before, Detail the new one. The message's Seq names the change, see RootMove.
-	MessageRootMoved MessageKind = 10
-	// MessageRootTakenBack tells that this was done; Subject is the address that counts again, Detail the one that does not.
-	MessageRootTakenBack MessageKind = 11
+	// MessageRootEmailChanged tells the root user's address before that there is another one, and how to take that back; Subject is the
+	// address before, Detail the new one. The message's Seq names the change, see RootEmailChange.
+	MessageRootEmailChanged MessageKind = 10
+	// MessageRootEmailReverted tells that this was done; Subject is the address that counts again, Detail the one that does not.
+	MessageRootEmailReverted MessageKind = 11
 	// MessageDirectorySync tells how far a request for SCIM is; Detail is the state, or DetailReturned.
 	MessageDirectorySync MessageKind = 12
 	// MessageLoss tells that the identity provider took away much at once; Subject is the seq of the loss, Detail from how many people of how
 	// many by then.
 	MessageLoss MessageKind = 13
-	// MessageUserMoved tells the address that somebody had before that there is another one; Subject is the address before.
-	MessageUserMoved MessageKind = 14
+	// MessageUserEmailChanged tells the address that somebody had before that there is another one; Subject is the address before.
+	MessageUserEmailChanged MessageKind = 14
 	// MessageWebhook tells that a webhook refuses the same event for long, or with DetailGone that it wants no more; Subject is its id.
 	MessageWebhook MessageKind = 15
 	// MessageSuspended tells that the operator has suspended an organization, or with DetailResumed that this is over.
@@ -65,7 +65,7 @@ const DetailGone = "gone"
 const DetailResumed = "resumed"
 
 // Message is an outbox message: a mail, or a call to an application, that the ledger wants delivered. The leader delivers
-// it, at least once, and acknowledges it; after MessageLife it is dropped.
+// it, at least once, and acknowledges it; after MessageTTL it is dropped.
 type Message struct {
 	Seq          uint64 // of the command that caused it
 	Ordinal      uint32
@@ -80,7 +80,7 @@ type Message struct {
 // Bounds of what waits for delivery.
 const (
 	MaxMessages = 100_000 // of a region; over it the oldest are dropped
-	MessageLife = 2 * day
+	MessageTTL  = 2 * day
 )
 
 // MessageID is the position of a message in the outbox.

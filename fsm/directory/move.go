@@ -47,11 +47,11 @@ type Move struct {
 	ReferenceID string
 }
 
-// ForwardingLife is how long a cluster tells where an organization went.
-const ForwardingLife = 400 * day
+// ForwardingTTL is how long a cluster tells where an organization went.
+const ForwardingTTL = 400 * day
 
-// Refusal returns why the organization takes no writes, nil if it does.
-func (m *Move) Refusal() *Error {
+// CheckWritable returns why the organization takes no writes, nil if it does.
+func (m *Move) CheckWritable() *Error {
 	switch m.State {
 	case MoveFrozen:
 		return Unavailable(5*time.Second, nil, "the organization is being moved; try again in a moment")
@@ -61,8 +61,8 @@ func (m *Move) Refusal() *Error {
 	return nil
 }
 
-// Consent refuses what needs an owner's consent, unless there is one.
-func (m *Move) Consent() *Error {
+// CheckConsent refuses what needs an owner's consent, unless there is one.
+func (m *Move) CheckConsent() *Error {
 	if m.State != MoveConsented && m.State != MoveFrozen {
 		return Errorf(KindConflict, "", "no owner of the organization has consented to a move")
 	}
@@ -96,10 +96,10 @@ type ArchivePart struct {
 
 // Limits of archives. A node applies one in a single step, so their size limits how long other writes wait.
 const (
-	MaxArchiveBytes = 512 << 20
-	MaxWaitingBytes = 2 * MaxArchiveBytes // of all parts in a cluster
-	MaxWaitingParts = 32_768
-	ArchiveLife     = 7 * day
+	MaxArchiveBytes        = 512 << 20
+	MaxPendingArchiveBytes = 2 * MaxArchiveBytes // of all parts in a cluster
+	MaxPendingArchiveParts = 32_768
+	ArchiveTTL             = 7 * day
 )
 
 // ArrivalKind says why an organization arrives from an archive. Numbers are append-only.

@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestApplication_privateUseSchemes(t *testing.T) {
+func TestApplication_validatesPrivateUseSchemes(t *testing.T) {
 	for uri, good := range map[string]bool{
 		"com.example.app:/callback": true, "com.example.app://oauth/callback?x=1": true, "msauth.com.example.app://auth": true, "myapp://": true,
 		"javascript://x/%0Aalert(1)": false, "JavaScript:/x": false, "data:/text": false, "file:///callback": false, "intent://x": false,
@@ -25,7 +25,7 @@ func TestApplication_privateUseSchemes(t *testing.T) {
 
 var nativeURIs = []string{"http://127.0.0.1/cb", "http://[::1]:8080/cb?x=1", "http://localhost:3000/cb", "https://app.example/cb", "com.example.app:/cb"}
 
-func TestApplication_Registered(t *testing.T) {
+func TestApplication_IsRegisteredURI(t *testing.T) {
 	public, confidential := directory.Application{}, directory.Application{SecretHash: directory.Hash{1}}
 	for uri, good := range map[string]bool{
 		"http://127.0.0.1/cb": true, "http://127.0.0.1:51004/cb": true, "http://[::1]:65535/cb?x=1": true, "http://[::1]/cb?x=1": true, "com.example.app:/cb": true,
@@ -34,11 +34,11 @@ func TestApplication_Registered(t *testing.T) {
 		"http://127.0.0.1:1.app.example/cb": false, "http://127.0.0.1:1/cb\n": false, "http://localhost:3001/cb": false, "https://app.example:8443/cb": false,
 		"com.example.app://cb": false, "": false,
 	} {
-		if public.Registered(nativeURIs, uri) != good {
+		if public.IsRegisteredURI(nativeURIs, uri) != good {
 			t.Errorf("%q: want %t", uri, good)
 		}
 	}
-	if confidential.Registered(nativeURIs, "http://127.0.0.1:51004/cb") || !confidential.Registered(nativeURIs, "http://127.0.0.1/cb") {
+	if confidential.IsRegisteredURI(nativeURIs, "http://127.0.0.1:51004/cb") || !confidential.IsRegisteredURI(nativeURIs, "http://127.0.0.1/cb") {
 		t.Error("an application with a secret chooses its port, or has none")
 	}
 }
@@ -49,7 +49,7 @@ func FuzzApplication_Registered(f *testing.F) {
 	f.Add("http://[::1]:1/cb?x=1")
 	f.Fuzz(func(t *testing.T, uri string) {
 		for _, known := range nativeURIs {
-			if !new(directory.Application).Registered([]string{known}, uri) {
+			if !new(directory.Application).IsRegisteredURI([]string{known}, uri) {
 				continue
 			}
 			want, _ := url.Parse(known)

@@ -27,7 +27,7 @@ func (p Profile) Valid() bool {
 type Organization struct {
 	ID OrganizationID
 	OrganizationFields
-	RootMoves []RootMove
+	RootMoves []RootEmailChange
 	SCIMSince Time   // when SCIM came to its state; 0: before this was noted
 	SCIMNote  string // what the operator said with that
 
@@ -64,24 +64,24 @@ type OrganizationFields struct {
 	Withheld    []string `audit:"withheld_attributes"` // attributes of people that no application, key or webhook gets
 }
 
-// RootMove is a change of the root user's address that its owner asked for. Until RootMoveLife is over, the holder of the address
+// RootEmailChange is a change of the root user's address that its owner asked for. Until RootEmailRevertPeriod is over, the holder of the address
 // before may say that it was somebody else, which takes this change back and all that came after it.
-type RootMove struct {
+type RootEmailChange struct {
 	Seq  uint64 // of the command that changed it
 	From string // the address before
 	At   Time
 }
 
 const (
-	// RootMoveLife is for how long the address before may take a change back.
-	RootMoveLife = 7 * day
-	// MaxRootMoves bounds the changes within RootMoveLife.
-	MaxRootMoves = 3
+	// RootEmailRevertPeriod is for how long the address before may take a change back.
+	RootEmailRevertPeriod = 7 * day
+	// MaxRootEmailChanges bounds the changes within RootEmailRevertPeriod.
+	MaxRootEmailChanges = 3
 )
 
-// RootMovesAt returns the changes of the root user's address that may be taken back at now, oldest first.
-func (o *Organization) RootMovesAt(now Time) []RootMove {
-	return slices.DeleteFunc(slices.Clone(o.RootMoves), func(m RootMove) bool { return now >= m.At+RootMoveLife })
+// RevertibleRootEmailChanges returns the changes of the root user's address that may be taken back at now, oldest first.
+func (o *Organization) RevertibleRootEmailChanges(now Time) []RootEmailChange {
+	return slices.DeleteFunc(slices.Clone(o.RootMoves), func(m RootEmailChange) bool { return now >= m.At+RootEmailRevertPeriod })
 }
 
 // SignInPolicy is what an organization chooses about sessions and sign-in.
@@ -101,11 +101,11 @@ func (p SignInPolicy) Lifetime() Time {
 
 // Validate wants lives of sessions within a minute and 30 days.
 func (p SignInPolicy) Validate() error {
-	const least, most = Time(60_000_000), 30 * day
-	if p.SessionLifetime != 0 && (p.SessionLifetime < least || p.SessionLifetime > most) {
+	const minDuration, maxDuration = Time(60_000_000), 30 * day
+	if p.SessionLifetime != 0 && (p.SessionLifetime < minDuration || p.SessionLifetime > maxDuration) {
 		return Errorf(KindInvalid, "session_lifetime", "%s must be a minute to 30 days", "session_lifetime")
 	}
-	if p.SessionIdle != 0 && (p.SessionIdle < least || p.SessionIdle > most) {
+	if p.SessionIdle != 0 && (p.SessionIdle < minDuration || p.SessionIdle > maxDuration) {
 		return Errorf(KindInvalid, "session_idle", "%s must be a minute to 30 days", "session_idle")
 	}
 	return nil
@@ -159,9 +159,9 @@ const DefaultPrincipal = "SCIM provisioning"
 // PrincipalName returns what lists and logs call the organization's SCIM connection.
 func (o *Organization) PrincipalName() string { return cmp.Or(o.Principal, DefaultPrincipal) }
 
-// Verifies reports whether a user's primary address counts as verified: it is in one of the organization's domains, and was not imported
+// IsEmailVerified reports whether a user's primary address counts as verified: it is in one of the organization's domains, and was not imported
 // as unverified.
-func (o *Organization) Verifies(u *User) bool {
+func (o *Organization) IsEmailVerified(u *User) bool {
 	_, domain, _ := strings.Cut(u.Email(), "@")
 	return !u.EmailUnverified && slices.Contains(o.Domains, domain)
 }
@@ -203,7 +203,7 @@ func ValidateSlug(slug string) error {
 	if slices.Contains(reservedSlugs, slug) {
 		return Errorf(KindInvalid, "slug", "the short name %q is reserved", slug)
 	}
-	if !isLabel(slug) {
+	if !isDNSLabel(slug) {
 		return Errorf(KindInvalid, "slug", "the short name must be 1 to %d lowercase letters, digits or inner hyphens", maxSlugLength)
 	}
 	return nil
@@ -216,14 +216,14 @@ func ValidateDomain(domain string) error {
 		return Errorf(KindInvalid, "domains", "%q is not a domain name", domain)
 	}
 	for _, label := range labels {
-		if !isLabel(label) {
+		if !isDNSLabel(label) {
 			return Errorf(KindInvalid, "domains", "%q is not a lower-case domain name in its ASCII form", domain)
 		}
 	}
 	return nil
 }
 
-func isLabel(s string) bool {
+func isDNSLabel(s string) bool {
 	if s == "" || len(s) > maxSlugLength || s[0] == '-' || s[len(s)-1] == '-' {
 		return false
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Pair writes the id of a row that has a seq and an ordinal, or another position of two numbers.
-func Pair(a uint64, b uint32) string { return fmt.Sprintf("%d.%d", a, b) }
+// FormatPair writes the id of a row that has a seq and an ordinal, or another position of two numbers.
+func FormatPair(a uint64, b uint32) string { return fmt.Sprintf("%d.%d", a, b) }
 
 // ParsePair reads nothing but what Pair wrote.
 func ParsePair(text string) (a uint64, b uint32, ok bool) {
@@ -15,5 +15,5 @@ func ParsePair(text string) (a uint64, b uint32, ok bool) {
 	a, errA := strconv.ParseUint(left, 10, 64)
 	wide, errB := strconv.ParseUint(right, 10, 32)
 	b = uint32(wide)
-	return a, b, errA == nil && errB == nil && Pair(a, b) == text
+	return a, b, errA == nil && errB == nil && FormatPair(a, b) == text
 }

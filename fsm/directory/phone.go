@@ -34,8 +34,8 @@ type PhoneNumber struct {
 	PhonePolicy
 }
 
-// For returns the policy that holds for a person. It is about provisioned people: all others have their number from themselves.
-func (p PhonePolicy) For(user *User) PhonePolicy {
+// ForUser returns the policy that holds for a person. It is about provisioned people: all others have their number from themselves.
+func (p PhonePolicy) ForUser(user *User) PhonePolicy {
 	if user.Source != SourceSCIM {
 		return PhonePolicy{MayChange: true}
 	}
@@ -45,7 +45,7 @@ func (p PhonePolicy) For(user *User) PhonePolicy {
 // PhoneNumberOf derives a person's telephone number. One of their own counts where the policy lets it, and where it must be confirmed
 // once it is.
 func PhoneNumberOf(user *User, phone *Phone, policy PhonePolicy) PhoneNumber {
-	n := PhoneNumber{Own: phone.Own, Provided: providedPhone(user.Attributes.Text()), PhonePolicy: policy.For(user)}
+	n := PhoneNumber{Own: phone.Own, Provided: phoneFromDocument(user.Attributes.Text()), PhonePolicy: policy.ForUser(user)}
 	confirmed := slices.Contains(phone.Confirmed, n.Own)
 	if n.Number = n.Provided; n.Own != "" && n.MayChange && (confirmed || !n.MustConfirm) {
 		n.Number = n.Own
@@ -54,8 +54,8 @@ func PhoneNumberOf(user *User, phone *Phone, policy PhonePolicy) PhoneNumber {
 	return n
 }
 
-// Unconfirmed returns the number that a code would be sent to; empty where there is none to confirm.
-func (n *PhoneNumber) Unconfirmed() string {
+// NumberToConfirm returns the number that a code would be sent to; empty where there is none to confirm.
+func (n *PhoneNumber) NumberToConfirm() string {
 	switch {
 	case n.Own != "" && n.MayChange && n.Own != n.Number:
 		return n.Own
@@ -71,24 +71,24 @@ const (
 	maxPhoneDigits = 15
 )
 
-// maxPhoneTyped bounds what is looked at.
-const maxPhoneTyped = 64
+// maxPhoneInput bounds what is looked at.
+const maxPhoneInput = 64
 
-// phoneMarks are what people and directories put between digits.
-var phoneMarks = strings.NewReplacer(" ", "", "-", "", "(", "", ")", "", ".", "", "/", "", "\t", "",
+// phoneSeparators are what people and directories put between digits.
+var phoneSeparators = strings.NewReplacer(" ", "", "-", "", "(", "", ")", "", ".", "", "/", "", "\t", "",
 	"\u00a0", "", "\u202f", "", "\u2009", "", "\u2010", "", "\u2011", "", "\u2012", "", "\u2013", "", "\u2212", "")
 
 // ParsePhone reads a telephone number as people type it, and returns it in the form of ITU-T E.164, such as +15550100199. The
 // error says what is missing and never repeats the number: it may be logged.
-func ParsePhone(typed string) (string, error) {
-	if len(typed) > maxPhoneTyped {
+func ParsePhone(input string) (string, error) {
+	if len(input) > maxPhoneInput {
 		return "", Errorf(KindInvalid, "number", "this is too long for a telephone number")
 	}
-	text := strings.TrimSpace(typed)
+	text := strings.TrimSpace(input)
 	if scheme, rest, found := strings.Cut(text, ":"); found && strings.EqualFold(scheme, "tel") {
 		text = rest // RFC 3966, as SCIM wants it
 	}
-	if text = phoneMarks.Replace(strings.Replace(text, "(0)", "", 1)); text == "" { // +44 (0)20: the zero is for calls within the country
+	if text = phoneSeparators.Replace(strings.Replace(text, "(0)", "", 1)); text == "" { // +44 (0)20: the zero is for calls within the country
 		return "", Errorf(KindInvalid, "number", "a telephone number is required, with its country code, such as +1 555 010 0199")
 	}
 	digits, international := strings.CutPrefix(text, "+")
@@ -120,10 +120,10 @@ func IsPhone(number string) bool {
 // maxPhonesListed bounds how many numbers of a document are looked at: applications ask often.
 const maxPhonesListed = 20
 
-// providedPhone returns the telephone number that a SCIM document has: the primary one, else a mobile one, else the first. One that
+// phoneFromDocument returns the telephone number that a SCIM document has: the primary one, else a mobile one, else the first. One that
 // has no country code is ignored.
-func providedPhone(document string) string {
-	list, ok := phoneNumbers(document)
+func phoneFromDocument(document string) string {
+	list, ok := findPhoneNumbers(document)
 	if !ok {
 		return ""
 	}
@@ -131,7 +131,7 @@ func providedPhone(document string) string {
 	if _, err := decoder.Token(); err != nil { // the bracket
 		return ""
 	}
-	best, rank := "", 0
+	best, bestRank := "", 0
 	for range maxPhonesListed {
 		var phone struct {
 			Value, Type string
@@ -140,32 +140,32 @@ func providedPhone(document string) string {
 		if !decoder.More() || decoder.Decode(&phone) != nil {
 			break
 		}
-		own := 1
+		priority := 1
 		switch {
 		case strings.EqualFold(phone.Type, "fax"), strings.EqualFold(phone.Type, "pager"):
 			continue
 		case phone.Primary:
-			own = 3
+			priority = 3
 		case strings.EqualFold(phone.Type, "mobile"):
-			own = 2
+			priority = 2
 		}
-		if own <= rank {
+		if priority <= bestRank {
 			continue
 		}
 		if number, err := ParsePhone(phone.Value); err == nil {
-			best, rank = number, own
+			best, bestRank = number, priority
 		}
 	}
 	return best
 }
 
-// phoneNumbers returns a SCIM document from the list of telephone numbers on.
-func phoneNumbers(document string) (string, bool) {
+// findPhoneNumbers returns a SCIM document from the list of telephone numbers on.
+func findPhoneNumbers(document string) (string, bool) {
 	const name = `"phoneNumbers"`
 	if !strings.Contains(document, name) {
 		return "", false
 	}
-	for text, end := range outerTexts(document) {
+	for text, end := range topLevelStrings(document) {
 		if list, ok := strings.CutPrefix(document[end:], ":"); ok && text == name {
 			return list, true
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 func TestParsePhone(t *testing.T) {
-	for typed, want := range map[string]string{ // a number, or what the refusal speaks of
+	for input, want := range map[string]string{ // a number, or what the refusal speaks of
 		"+15550100199":                     "+15550100199",
 		"+1 (555) 010-0199":                "+15550100199",
 		" 001 555.010.0199 ":               "+15550100199",
@@ -31,18 +31,18 @@ func TestParsePhone(t *testing.T) {
 		"+1+5550100199":                    "digits only",
 		"+٤٤٢٠٧٩٤٦٠٩٥٨":                    "digits only",
 		"+1 555 010 0199\x00":              "digits only",
-		strings.Repeat("1", maxPhoneTyped): "country code is missing",
+		strings.Repeat("1", maxPhoneInput): "country code is missing",
 		strings.Repeat(" ", 1<<20) + "+15": "too long",
 	} {
-		got, err := ParsePhone(typed)
+		got, err := ParsePhone(input)
 		if err != nil {
 			got = err.Error()
-			if digits := strings.Trim(typed, " +"); len(digits) > 3 && strings.Contains(got, digits) {
-				t.Errorf("%q: the refusal repeats the number: %s", typed, got)
+			if digits := strings.Trim(input, " +"); len(digits) > 3 && strings.Contains(got, digits) {
+				t.Errorf("%q: the refusal repeats the number: %s", input, got)
 			}
 		}
 		if got != want && (err == nil || !strings.Contains(got, want)) {
-			t.Errorf("%.40q: %s, want %s", typed, got, want)
+			t.Errorf("%.40q: %s, want %s", input, got, want)
 		}
 		if IsPhone(got) != (err == nil) {
 			t.Errorf("%q: the ledger judges otherwise", got)
@@ -52,18 +52,18 @@ func TestParsePhone(t *testing.T) {
 
 func FuzzParsePhone(f *testing.F) {
 	f.Add("+1 (555) 010-0199")
-	f.Fuzz(func(t *testing.T, typed string) {
-		number, err := ParsePhone(typed)
+	f.Fuzz(func(t *testing.T, input string) {
+		number, err := ParsePhone(input)
 		if err == nil && !IsPhone(number) {
-			t.Errorf("%q is read as %q", typed, number)
+			t.Errorf("%q is read as %q", input, number)
 		}
-		if again, err := ParsePhone(number); IsPhone(number) && (err != nil || again != number) {
-			t.Errorf("%q is read as %q, %v", number, again, err)
+		if reparsed, err := ParsePhone(number); IsPhone(number) && (err != nil || reparsed != number) {
+			t.Errorf("%q is read as %q, %v", number, reparsed, err)
 		}
 	})
 }
 
-func TestProvidedPhone(t *testing.T) {
+func TestPhoneFromDocument(t *testing.T) {
 	for document, want := range map[string]string{
 		`{"userName":"ada","phoneNumbers":[{"value":"+1 555 0100","type":"work"}]}`:                     "+15550100",
 		`{"phoneNumbers":[{"value":"+15550101","type":"work"},{"value":"+15550102","type":"mobile"}]}`:  "+15550102",
@@ -80,7 +80,7 @@ func TestProvidedPhone(t *testing.T) {
 		`{"urn:x":{"phoneNumbers":[{"value":"+15550101"}]},"phoneNumbers":[{"value":"+15550102"}]}`:         "+15550102",
 		`{"phoneNumbers":[` + strings.Repeat(`{"value":"0"},`, maxPhonesListed) + `{"value":"+15550100"}]}`: "",
 	} {
-		if got := providedPhone(document); got != want {
+		if got := phoneFromDocument(document); got != want {
 			t.Errorf("%.100s: %q, want %q", document, got, want)
 		}
 	}
@@ -90,7 +90,7 @@ func TestProvidedPhone(t *testing.T) {
 func TestPhoneNumberOf(t *testing.T) {
 	const own, provided = "+15550101", "+15550102"
 	both, onlyOwn := []string{own, provided}, []string{own}
-	may, must := PhonePolicy{MayChange: true}, PhonePolicy{MayChange: true, MustConfirm: true}
+	mayChange, mustConfirm := PhonePolicy{MayChange: true}, PhonePolicy{MayChange: true, MustConfirm: true}
 	for name, test := range map[string]struct {
 		source      Source
 		policy      PhonePolicy
@@ -101,13 +101,13 @@ func TestPhoneNumberOf(t *testing.T) {
 		unconfirmed string
 	}{
 		"provided":                            {SourceSCIM, PhonePolicy{}, "", nil, provided, false, provided},
-		"provided, must be confirmed":         {SourceSCIM, must, "", nil, provided, false, provided},
-		"provided and confirmed":              {SourceSCIM, must, "", both, provided, true, ""},
-		"own":                                 {SourceSCIM, may, own, nil, own, false, own},
-		"own and confirmed":                   {SourceSCIM, may, own, onlyOwn, own, true, ""},
-		"own, must be confirmed":              {SourceSCIM, must, own, nil, provided, false, own},
-		"own, must be, the provided one is":   {SourceSCIM, must, own, []string{provided}, provided, true, own},
-		"own, must be and is":                 {SourceSCIM, must, own, onlyOwn, own, true, ""},
+		"provided, must be confirmed":         {SourceSCIM, mustConfirm, "", nil, provided, false, provided},
+		"provided and confirmed":              {SourceSCIM, mustConfirm, "", both, provided, true, ""},
+		"own":                                 {SourceSCIM, mayChange, own, nil, own, false, own},
+		"own and confirmed":                   {SourceSCIM, mayChange, own, onlyOwn, own, true, ""},
+		"own, must be confirmed":              {SourceSCIM, mustConfirm, own, nil, provided, false, own},
+		"own, must be, the provided one is":   {SourceSCIM, mustConfirm, own, []string{provided}, provided, true, own},
+		"own, must be and is":                 {SourceSCIM, mustConfirm, own, onlyOwn, own, true, ""},
 		"own, but no longer allowed":          {SourceSCIM, PhonePolicy{MustConfirm: true}, own, both, provided, true, ""},
 		"of somebody invited":                 {SourceInvited, PhonePolicy{}, own, nil, own, false, own},
 		"of somebody invited, policy or not":  {SourceInvited, PhonePolicy{MustConfirm: true}, own, nil, own, false, own},
@@ -116,11 +116,11 @@ func TestPhoneNumberOf(t *testing.T) {
 	} {
 		user := &User{Source: test.source, Attributes: Pack(`{"phoneNumbers":[{"value":"` + provided + `"}]}`)}
 		n := PhoneNumberOf(user, &Phone{Own: test.own, Confirmed: test.confirmed}, test.policy)
-		if n.Number != test.want || n.Confirmed != test.verified || n.Unconfirmed() != test.unconfirmed {
-			t.Errorf("%s: %+v, to confirm %q", name, n, n.Unconfirmed())
+		if n.Number != test.want || n.Confirmed != test.verified || n.NumberToConfirm() != test.unconfirmed {
+			t.Errorf("%s: %+v, to confirm %q", name, n, n.NumberToConfirm())
 		}
 	}
-	if n := PhoneNumberOf(&User{Source: SourceSCIM}, new(Phone), must); n.Number != "" || n.Confirmed || n.Unconfirmed() != "" {
+	if n := PhoneNumberOf(&User{Source: SourceSCIM}, new(Phone), mustConfirm); n.Number != "" || n.Confirmed || n.NumberToConfirm() != "" {
 		t.Errorf("without any: %+v", n)
 	}
 }

@@ -29,7 +29,7 @@ const (
 type ProviderCopy struct {
 	Text    string
 	Fetched Time
-	Life    Time // how long it may be used without asking again, as the issuer said, in microseconds; 0: it did not say
+	TTL     Time // how long it may be used without asking again, as the issuer said, in microseconds; 0: it did not say
 }
 
 // ProviderMove is an endpoint that went to another host.
@@ -42,15 +42,15 @@ type ProviderMove struct {
 // Bounds of what is kept of an issuer.
 const (
 	MaxProviderDocument = 64 << 10 // bytes of each of the two
-	MaxProviderLife     = day
+	MaxProviderTTL      = day
 	MaxProviderMoves    = 10
 	MaxProviders        = 10_000 // issuers; those that no connection names are dropped first
 	MaxProviderHost     = 300    // bytes of a host with its port
 	maxEndpoint         = 64     // bytes of an endpoint's name
 )
 
-// Copy returns the place of a document, nil for one that is not known.
-func (p *Provider) Copy(document ProviderDocument) *ProviderCopy {
+// CachedCopy returns the place of a document, nil for one that is not known.
+func (p *Provider) CachedCopy(document ProviderDocument) *ProviderCopy {
 	switch document {
 	case ProviderMetadata:
 		return &p.Metadata
@@ -61,22 +61,22 @@ func (p *Provider) Copy(document ProviderDocument) *ProviderCopy {
 	}
 }
 
-// grain is how much newer a document that did not change has to be for its time to be noted: nodes that ask at about one time
+// touchInterval is how much newer a document that did not change has to be for its time to be noted: nodes that ask at about one time
 // do not all write, and what the leader's job asks for every 15 minutes, or every hour, is noted each time.
-func (d ProviderDocument) grain() Time {
+func (d ProviderDocument) touchInterval() Time {
 	if d == ProviderKeys {
 		return hour / 6
 	}
 	return hour
 }
 
-// Confirms reports whether it is worth noting that a document that is kept was had again, unchanged, at a later time.
-func (d ProviderDocument) Confirms(kept *ProviderCopy, at Time) bool {
-	grain := d.grain()
-	if kept.Life > 0 {
-		grain = min(grain, kept.Life/2)
+// ShouldTouch reports whether it is worth noting that a document that is kept was had again, unchanged, at a later time.
+func (d ProviderDocument) ShouldTouch(cached *ProviderCopy, at Time) bool {
+	interval := d.touchInterval()
+	if cached.TTL > 0 {
+		interval = min(interval, cached.TTL/2)
 	}
-	return kept.Text != "" && at >= kept.Fetched+grain
+	return cached.Text != "" && at >= cached.Fetched+interval
 }
 
 // Hash names the text, zero for none.
@@ -87,16 +87,16 @@ func (c *ProviderCopy) Hash() Hash {
 	return sha256.Sum256([]byte(c.Text))
 }
 
-// Fits reports whether a move is within its bounds.
-func (m *ProviderMove) Fits() bool {
+// Valid reports whether a move is within its bounds.
+func (m *ProviderMove) Valid() bool {
 	return m.Endpoint != "" && len(m.Endpoint) <= maxEndpoint && max(len(m.From), len(m.To)) <= MaxProviderHost
 }
 
-// Texts is a list of texts in a provider's document. Some write a single one without a list, or several with spaces between them.
-type Texts []string
+// StringList is a list of texts in a provider's document. Some write a single one without a list, or several with spaces between them.
+type StringList []string
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (t *Texts) UnmarshalJSON(raw []byte) error {
+func (t *StringList) UnmarshalJSON(raw []byte) error {
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
 		*t = strings.Fields(text)

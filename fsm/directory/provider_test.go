@@ -7,12 +7,12 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestProviderDocument_Confirms(t *testing.T) {
+func TestProviderDocument_ShouldTouch(t *testing.T) {
 	const minute = directory.Time(60_000_000)
 	for _, c := range []struct {
 		document directory.ProviderDocument
-		life     directory.Time
-		grain    directory.Time // what is worth noting
+		ttl      directory.Time
+		interval directory.Time // what is worth noting
 	}{
 		{directory.ProviderKeys, 0, 10 * minute},
 		{directory.ProviderKeys, 5 * minute, 5 * minute / 2},
@@ -20,19 +20,19 @@ func TestProviderDocument_Confirms(t *testing.T) {
 		{directory.ProviderMetadata, 0, 60 * minute},
 		{directory.ProviderMetadata, 60 * minute, 30 * minute},
 	} {
-		kept := directory.ProviderCopy{Text: "{}", Fetched: 1000, Life: c.life}
-		if c.document.Confirms(&kept, kept.Fetched+c.grain-1) || !c.document.Confirms(&kept, kept.Fetched+c.grain) {
-			t.Errorf("document %d that lives %d is not noted after %d", c.document, c.life, c.grain)
+		cached := directory.ProviderCopy{Text: "{}", Fetched: 1000, TTL: c.ttl}
+		if c.document.ShouldTouch(&cached, cached.Fetched+c.interval-1) || !c.document.ShouldTouch(&cached, cached.Fetched+c.interval) {
+			t.Errorf("document %d that lives %d is not noted after %d", c.document, c.ttl, c.interval)
 		}
 	}
-	if directory.ProviderKeys.Confirms(new(directory.ProviderCopy), 1<<60) {
+	if directory.ProviderKeys.ShouldTouch(new(directory.ProviderCopy), 1<<60) {
 		t.Error("nothing is confirmed")
 	}
 }
 
-func TestProvider_Copy(t *testing.T) {
+func TestProvider_copiesHashesAndMoves(t *testing.T) {
 	p := &directory.Provider{Metadata: directory.ProviderCopy{Text: "m"}, Keys: directory.ProviderCopy{Text: "k"}}
-	if p.Copy(directory.ProviderMetadata).Text != "m" || p.Copy(directory.ProviderKeys).Text != "k" || p.Copy(0) != nil || p.Copy(3) != nil {
+	if p.CachedCopy(directory.ProviderMetadata).Text != "m" || p.CachedCopy(directory.ProviderKeys).Text != "k" || p.CachedCopy(0) != nil || p.CachedCopy(3) != nil {
 		t.Error("a document is in another's place")
 	}
 	if p.Metadata.Hash() == p.Keys.Hash() || p.Metadata.Hash() == (directory.Hash{}) || new(directory.ProviderCopy).Hash() != (directory.Hash{}) {
@@ -43,11 +43,11 @@ func TestProvider_Copy(t *testing.T) {
 		"long endpoint": {Endpoint: strings.Repeat("x", 65)},
 		"long host":     {Endpoint: "jwks_uri", To: strings.Repeat("x", directory.MaxProviderHost+1)},
 	} {
-		if m.Fits() {
+		if m.Valid() {
 			t.Errorf("%s fits", name)
 		}
 	}
-	if m := (directory.ProviderMove{Endpoint: "jwks_uri", From: "idp.example"}); !m.Fits() {
+	if m := (directory.ProviderMove{Endpoint: "jwks_uri", From: "idp.example"}); !m.Valid() {
 		t.Error("an endpoint that is named no longer does not fit")
 	}
 }

@@ -18,8 +18,8 @@ var provisioningNames = [...]string{
 	SCIMOff: "off", SCIMRequested: "requested", SCIMApproved: "approved", SCIMActive: "active",
 }
 
-// provisioningSteps has one row per state: where it may go.
-var provisioningSteps = [...][]ProvisioningState{
+// provisioningTransitions has one row per state: where it may go.
+var provisioningTransitions = [...][]ProvisioningState{
 	SCIMOff:       {SCIMRequested, SCIMApproved, SCIMActive},
 	SCIMRequested: {SCIMApproved, SCIMActive, SCIMOff},
 	SCIMApproved:  {SCIMActive, SCIMOff},
@@ -42,12 +42,12 @@ func ParseProvisioningState(name string) (ProvisioningState, error) {
 	return SCIMOff, Errorf(KindInvalid, "scim", "scim must be off, requested, approved or active")
 }
 
-// May reports whether a step from s to next is possible; staying is no step. Who may take it is decided by the services.
-func (s ProvisioningState) May(next ProvisioningState) bool {
+// CanTransitionTo reports whether a step from s to next is possible; staying is no step. Who may take it is decided by the services.
+func (s ProvisioningState) CanTransitionTo(next ProvisioningState) bool {
 	if !s.Valid() {
 		return false
 	}
-	for _, possible := range provisioningSteps[s] {
+	for _, possible := range provisioningTransitions[s] {
 		if next == possible {
 			return true
 		}
@@ -55,31 +55,31 @@ func (s ProvisioningState) May(next ProvisioningState) bool {
 	return false
 }
 
-// Bar is why an organization's IdP is not served now.
-type Bar uint8
+// SCIMBlock is why an organization's IdP is not served now.
+type SCIMBlock uint8
 
 const (
-	// BarNone is none: it is served.
-	BarNone Bar = iota
-	// BarState is a state other than active.
-	BarState
-	// BarPlan is a plan that does not include SCIM.
-	BarPlan
-	// BarPaused is a pause: access stays, requests should come again later.
-	BarPaused
+	// SCIMNotBlocked is none: it is served.
+	SCIMNotBlocked SCIMBlock = iota
+	// SCIMBlockedByState is a state other than active.
+	SCIMBlockedByState
+	// SCIMBlockedByPlan is a plan that does not include SCIM.
+	SCIMBlockedByPlan
+	// SCIMBlockedByPause is a pause: access stays, requests should come again later.
+	SCIMBlockedByPause
 )
 
-// BarOf returns what keeps an organization's IdP out, the lasting reasons first.
-func (s *Settings) BarOf(o *Organization) Bar {
+// SCIMBlockOf returns what keeps an organization's IdP out, the lasting reasons first.
+func (s *Settings) SCIMBlockOf(o *Organization) SCIMBlock {
 	switch {
 	case o.SCIM != SCIMActive:
-		return BarState
+		return SCIMBlockedByState
 	case !s.Allows(o.Plan).SCIM:
-		return BarPlan
+		return SCIMBlockedByPlan
 	case o.SCIMPaused:
-		return BarPaused
+		return SCIMBlockedByPause
 	}
-	return BarNone
+	return SCIMNotBlocked
 }
 
 // DeletePolicy says what becomes of a user that the IdP deletes.

@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestProvisioningState_May(t *testing.T) {
+func TestProvisioningState_CanTransitionTo(t *testing.T) {
 	const off, requested, approved, active = directory.SCIMOff, directory.SCIMRequested, directory.SCIMApproved, directory.SCIMActive
 	allowed := map[[2]directory.ProvisioningState]bool{
 		{off, requested}: true, {off, approved}: true, {off, active}: true,
@@ -17,7 +17,7 @@ func TestProvisioningState_May(t *testing.T) {
 	}
 	for from := off; from <= active+1; from++ {
 		for to := off; to <= active+1; to++ {
-			if got := from.May(to); got != allowed[[2]directory.ProvisioningState{from, to}] {
+			if got := from.CanTransitionTo(to); got != allowed[[2]directory.ProvisioningState{from, to}] {
 				t.Errorf("from %s to %s: %v", from, to, got)
 			}
 		}
@@ -25,7 +25,7 @@ func TestProvisioningState_May(t *testing.T) {
 }
 
 // Names are the API's, numbers are the ledger's: neither changes.
-func TestProvisioning_names(t *testing.T) {
+func TestProvisioning_namesAndNumbersAreStable(t *testing.T) {
 	for state, name := range []string{"off", "requested", "approved", "active"} {
 		parsed, err := directory.ParseProvisioningState(name)
 		if err != nil || parsed != directory.ProvisioningState(state) || parsed.String() != name || !parsed.Valid() {

@@ -7,13 +7,13 @@ type ReferenceKind uint8
 
 // The kinds. An organization has its reference id in its own record.
 const (
-	OfUser ReferenceKind = 1
-	OfTeam ReferenceKind = 2
+	ReferenceUser ReferenceKind = 1
+	ReferenceTeam ReferenceKind = 2
 )
 
 // String names the kind in messages.
 func (k ReferenceKind) String() string {
-	if k == OfTeam {
+	if k == ReferenceTeam {
 		return "team"
 	}
 	return "user"

@@ -20,15 +20,15 @@ type RefreshChain struct {
 	Used        []Time // when those just before it were used, the oldest first
 }
 
-// Rotated returns the chain after its newest token is used.
-func (c RefreshChain) Rotated(now Time) RefreshChain {
+// Rotate returns the chain after its newest token is used.
+func (c RefreshChain) Rotate(now Time) RefreshChain {
 	recent := slices.DeleteFunc(slices.Clone(c.Used), func(used Time) bool { return now >= used+RefreshGrace })
 	c.Turn, c.Used = c.Turn+1, append(recent[max(0, len(recent)+1-maxRefreshUses):], now)
 	return c
 }
 
-// InGrace returns when the token of a turn was used, if that is less than RefreshGrace ago.
-func (c RefreshChain) InGrace(turn uint64, now Time) (Time, bool) {
+// InGracePeriod returns when the token of a turn was used, if that is less than RefreshGrace ago.
+func (c RefreshChain) InGracePeriod(turn uint64, now Time) (Time, bool) {
 	if turn >= c.Turn || c.Turn-turn > uint64(len(c.Used)) {
 		return 0, false
 	}
@@ -54,7 +54,7 @@ func (s Session) WithoutChain(id uint64) *Session {
 
 // WithChain returns the session with a chain as the one that was used last. Only applications that know of the session keep theirs.
 func (s Session) WithChain(chain RefreshChain) *Session {
-	kept, siblings := []RefreshChain{chain}, 1
+	chains, siblings := []RefreshChain{chain}, 1
 	for _, other := range s.Chains {
 		if other.ID == chain.ID || !slices.Contains(s.Applications, other.Application) {
 			continue
@@ -64,8 +64,8 @@ func (s Session) WithChain(chain RefreshChain) *Session {
 				continue
 			}
 		}
-		kept = append(kept, other)
+		chains = append(chains, other)
 	}
-	s.Chains = kept
+	s.Chains = chains
 	return &s
 }

@@ -63,19 +63,19 @@ func (r *Region) InitiateURI(id ConnectionID) string { return r.LoginURL + "/ini
 
 // BackchannelURI returns where the provider of a connection tells that a session ended.
 func (r *Region) BackchannelURI(id ConnectionID) string {
-	return r.machineURI("/backchannel-logout/", id)
+	return r.endpointURI("/backchannel-logout/", id)
 }
 
 // FrontchannelURI returns what the provider of a connection loads in a frame when a session ended, where it has no back channel.
 func (r *Region) FrontchannelURI(id ConnectionID) string {
-	return r.machineURI("/frontchannel-logout/", id)
+	return r.endpointURI("/frontchannel-logout/", id)
 }
 
 // RevocationURI returns where the provider of a connection has all sessions of a person ended; it is the audience of its tokens.
-func (r *Region) RevocationURI(id ConnectionID) string { return r.machineURI("/revoke/", id) }
+func (r *Region) RevocationURI(id ConnectionID) string { return r.endpointURI("/revoke/", id) }
 
-// machineURI is an address that the provider calls, and no browser.
-func (r *Region) machineURI(path string, id ConnectionID) string {
+// endpointURI is an address that the provider calls, and no browser.
+func (r *Region) endpointURI(path string, id ConnectionID) string {
 	return strings.TrimSuffix(r.URL, "/") + path + url.PathEscape(string(id))
 }
 

@@ -18,18 +18,18 @@ func (r RoleID) Rank() int {
 	return 1 + slices.Index([]RoleID{RoleMember, RoleAdministrator, RoleOwner}, r)
 }
 
-// InTeam reports whether the role is one that people have in a team.
-func (r RoleID) InTeam() bool { return r == RoleMember || r == RoleAdministrator }
+// IsTeamRole reports whether the role is one that people have in a team.
+func (r RoleID) IsTeamRole() bool { return r == RoleMember || r == RoleAdministrator }
 
-// unranked is empty for the ranked roles, of which a person is given one.
-func (r RoleID) unranked() RoleID {
+// customID is empty for the ranked roles, of which a person is given one.
+func (r RoleID) customID() RoleID {
 	if r.Rank() > 0 {
 		return ""
 	}
 	return r
 }
 
-func highest(a, b RoleID) RoleID {
+func higherRole(a, b RoleID) RoleID {
 	if b.Rank() > a.Rank() {
 		return b
 	}
@@ -59,7 +59,7 @@ func (r *Role) Validate() error {
 	switch {
 	case r.ID.Rank() > 0:
 		return Errorf(KindInvalid, "id", "role %q is there in every organization", r.ID)
-	case !isLabel(string(r.ID)):
+	case !isDNSLabel(string(r.ID)):
 		return Errorf(KindInvalid, "id", "the id of a role must be 1 to %d lower-case letters, digits or inner hyphens", maxSlugLength)
 	case r.Name == "" || len(r.Name) > maxNameLength:
 		return Errorf(KindInvalid, "name", "%s must have 1 to %d characters", "name", maxNameLength)

@@ -8,40 +8,40 @@ import (
 // schemaFacets are the properties of an attribute that give its stored values their meaning.
 var schemaFacets = []string{"type", "multiValued", "mutability", "caseExact"}
 
-// SchemaGrows returns an error unless next has every attribute of old, with the same facets. Both are canonical schema documents. They
+// ValidateSchemaChange returns an error unless next has every attribute of old, with the same facets. Both are canonical schema documents. They
 // are compared as text, because the ledger must not depend on how a Go release parses JSON.
-func SchemaGrows(old, next string) *Error {
-	if name, lost := lostAttribute(old, next, "attributes"); lost {
-		return Errorf(KindConflict, "", "a schema only grows: attribute %s must stay as it is, since values of it may be stored", Cut(name, maxURNLength))
+func ValidateSchemaChange(old, next string) *Error {
+	if name, found := findIncompatibleAttribute(old, next, "attributes"); found {
+		return Errorf(KindConflict, "", "a schema only grows: attribute %s must stay as it is, since values of it may be stored", Truncate(name, maxURNLength))
 	}
 	return nil
 }
 
-// lostAttribute compares the attribute lists with the given name in two JSON objects.
-func lostAttribute(old, next, list string) (name string, lost bool) {
-	kept := make(map[string]string)
-	for attribute := range objects(below(next, []string{list})) {
-		kept[below(attribute, []string{"name"})] = attribute
+// findIncompatibleAttribute compares the attribute lists with the given name in two JSON objects.
+func findIncompatibleAttribute(old, next, list string) (name string, found bool) {
+	nextByName := make(map[string]string)
+	for attribute := range jsonObjects(valueAt(next, []string{list})) {
+		nextByName[valueAt(attribute, []string{"name"})] = attribute
 	}
-	for was := range objects(below(old, []string{list})) {
-		quoted := below(was, []string{"name"})
+	for oldAttr := range jsonObjects(valueAt(old, []string{list})) {
+		quoted := valueAt(oldAttr, []string{"name"})
 		name = strings.Trim(quoted, `"`)
-		is, ok := kept[quoted]
+		nextAttr, ok := nextByName[quoted]
 		for _, facet := range schemaFacets {
-			ok = ok && below(was, []string{facet}) == below(is, []string{facet})
+			ok = ok && valueAt(oldAttr, []string{facet}) == valueAt(nextAttr, []string{facet})
 		}
 		if !ok {
 			return name, true
 		}
-		if sub, lost := lostAttribute(was, is, "subAttributes"); lost {
+		if sub, found := findIncompatibleAttribute(oldAttr, nextAttr, "subAttributes"); found {
 			return name + "." + sub, true
 		}
 	}
 	return "", false
 }
 
-// objects iterates over a JSON array of objects that has no spaces between its tokens.
-func objects(array string) iter.Seq[string] {
+// jsonObjects iterates over a JSON array of objects that has no spaces between its tokens.
+func jsonObjects(array string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		rest, ok := strings.CutPrefix(strings.TrimSuffix(array, "]"), "[")
 		for ok && strings.HasPrefix(rest, "{") {

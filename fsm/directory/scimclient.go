@@ -52,8 +52,8 @@ func validateRedirects(field string, uris []string, validate func(field, uri str
 	return nil
 }
 
-// Redirects reports whether uri is one of the client's redirect URIs, byte by byte (RFC 9700 §2.1).
-func (c *SCIMClient) Redirects(uri string) bool {
+// HasRedirectURI reports whether uri is one of the client's redirect URIs, byte by byte (RFC 9700 §2.1).
+func (c *SCIMClient) HasRedirectURI(uri string) bool {
 	for _, known := range c.RedirectURIs {
 		if uri == known {
 			return true

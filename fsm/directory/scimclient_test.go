@@ -38,7 +38,7 @@ func TestSCIMClient_Validate(t *testing.T) {
 		if err := client.Validate(); (err == nil) != good {
 			t.Errorf("redirect URI %.60q: %v", uri, err)
 		}
-		if !client.Redirects(uri) || client.Redirects(uri+"/") {
+		if !client.HasRedirectURI(uri) || client.HasRedirectURI(uri+"/") {
 			t.Errorf("redirect URI %.60q is not compared exactly", uri)
 		}
 	}
@@ -46,26 +46,26 @@ func TestSCIMClient_Validate(t *testing.T) {
 	wantInvalid(t, (&directory.SCIMClient{Name: strings.Repeat("n", 201)}).Validate(), "name")
 	twice := directory.SCIMClient{Name: "IdP", RedirectURIs: []string{"https://a.example/", "https://a.example/"}}
 	wantInvalid(t, twice.Validate(), "redirect_uris")
-	most := directory.SCIMClient{Name: "IdP"}
+	full := directory.SCIMClient{Name: "IdP"}
 	for i := range directory.MaxRedirectURIs {
-		most.RedirectURIs = append(most.RedirectURIs, fmt.Sprint("https://idp.example/", i))
+		full.RedirectURIs = append(full.RedirectURIs, fmt.Sprint("https://idp.example/", i))
 	}
-	if err := most.Validate(); err != nil {
+	if err := full.Validate(); err != nil {
 		t.Error(err)
 	}
-	most.RedirectURIs = append(most.RedirectURIs, "https://idp.example/more")
-	if err := most.Validate(); directory.KindOf(err) != directory.KindTooLarge {
+	full.RedirectURIs = append(full.RedirectURIs, "https://idp.example/more")
+	if err := full.Validate(); directory.KindOf(err) != directory.KindTooLarge {
 		t.Errorf("too many redirect URIs: %v", err)
 	}
 }
 
-func TestToken_Opens(t *testing.T) {
+func TestToken_CanAuthenticate(t *testing.T) {
 	for kind, want := range map[directory.TokenKind]bool{
 		directory.TokenBearer: true, directory.TokenAccess: true, directory.TokenRefresh: false,
 	} {
 		token := directory.Token{Kind: kind, Expires: 100}
-		if token.Opens(99) != want || token.Opens(100) || !kind.Valid() {
-			t.Errorf("a token of kind %d opens: %v in its life, %v after it", kind, token.Opens(99), token.Opens(100))
+		if token.CanAuthenticate(99) != want || token.CanAuthenticate(100) || !kind.Valid() {
+			t.Errorf("a token of kind %d opens: %v in its life, %v after it", kind, token.CanAuthenticate(99), token.CanAuthenticate(100))
 		}
 	}
 	if directory.TokenKind(3).Valid() {

@@ -14,9 +14,9 @@ func (id WebhookID) SecretRow() SecretRow { return SecretRow{string(id), "webhoo
 // SigningKeyRow returns where a signing key of the region is kept.
 func SigningKeyRow(id string) SecretRow { return SecretRow{id, "signing_key"} }
 
-// In returns the one place at which the secret opens.
-func (r SecretRow) In(region, cluster string, organization OrganizationID) seal.Place {
-	return seal.Place{Region: region, Cluster: cluster, Organization: string(organization), Row: r.ID, Field: r.Field}
+// SealContext returns the one place at which the secret opens.
+func (r SecretRow) SealContext(region, cluster string, organization OrganizationID) seal.Scope {
+	return seal.Scope{Region: region, Cluster: cluster, Organization: string(organization), Row: r.ID, Field: r.Field}
 }
 
 // Secret is a field of a record that holds a secret.
@@ -25,7 +25,7 @@ type Secret struct {
 	Sealed *seal.Sealed
 }
 
-func (r SecretRow) holds(fields ...*seal.Sealed) (all []Secret) {
+func (r SecretRow) secretsIn(fields ...*seal.Sealed) (all []Secret) {
 	for _, field := range fields {
 		all = append(all, Secret{r, field})
 	}
@@ -34,13 +34,13 @@ func (r SecretRow) holds(fields ...*seal.Sealed) (all []Secret) {
 
 // Secrets lists the fields of a record that hold one.
 func (c *Connection) Secrets() []Secret {
-	return c.ID.SecretRow().holds(&c.ClientSecret, &c.PreviousSecret)
+	return c.ID.SecretRow().secretsIn(&c.ClientSecret, &c.PreviousSecret)
 }
 func (q *ConnectionRequest) Secrets() []Secret {
-	return q.Connection.SecretRow().holds(&q.ClientSecret)
+	return q.Connection.SecretRow().secretsIn(&q.ClientSecret)
 }
-func (w *Webhook) Secrets() []Secret    { return w.ID.SecretRow().holds(&w.Secret, &w.Previous) }
-func (k *SigningKey) Secrets() []Secret { return SigningKeyRow(k.ID).holds(&k.Private) }
+func (w *Webhook) Secrets() []Secret    { return w.ID.SecretRow().secretsIn(&w.Secret, &w.Previous) }
+func (k *SigningKey) Secrets() []Secret { return SigningKeyRow(k.ID).secretsIn(&k.Private) }
 
 // Resealed is a secret as a record has it, and the same one sealed with another key or for another cluster.
 type Resealed struct{ Old, New seal.Sealed }

@@ -55,8 +55,8 @@ const (
 	MaxSessionIdle         = 30 * day
 )
 
-// End is when the session ends, unless it is used before: at Expires, or when it has been idle for too long.
-func (s *Session) End() Time {
+// EndsAt is when the session ends, unless it is used before: at Expires, or when it has been idle for too long.
+func (s *Session) EndsAt() Time {
 	if s.Idle > 0 {
 		return min(s.Expires, max(s.Seen, s.Created)+s.Idle)
 	}
@@ -64,29 +64,29 @@ func (s *Session) End() Time {
 }
 
 // Expired reports whether the session is past its life at now.
-func (s *Session) Expired(now Time) bool { return now >= s.End() }
+func (s *Session) Expired(now Time) bool { return now >= s.EndsAt() }
 
-// Fit returns the session with its texts and lists cut to their bounds.
-func (s Session) Fit() Session {
+// Truncate returns the session with its texts and lists cut to their bounds.
+func (s Session) Truncate() Session {
 	s.Idle = min(max(s.Idle, 0), MaxSessionIdle)
 	for _, text := range []*string{&s.Subject, &s.ProviderSID, &s.Context, &s.Agent, &s.Address} {
-		*text = Cut(*text, MaxSessionText)
+		*text = Truncate(*text, MaxSessionText)
 	}
 	s.Methods = slices.Clone(s.Methods[:min(len(s.Methods), MaxSessionMethods)])
 	for i := range s.Methods {
-		s.Methods[i] = Cut(s.Methods[i], MaxSessionText)
+		s.Methods[i] = Truncate(s.Methods[i], MaxSessionText)
 	}
 	return s
 }
 
-// TouchDue reports whether a use at now is worth writing down: idleness is judged with this grain.
-func (s *Session) TouchDue(now Time) bool {
+// ShouldTouch reports whether a use at now is worth writing down: idleness is judged with this grain.
+func (s *Session) ShouldTouch(now Time) bool {
 	const minute = Time(60_000_000)
-	grain := minute
+	interval := minute
 	if s.Idle > 0 {
-		grain = min(max(minute, s.Idle/10), s.Idle/4)
+		interval = min(max(minute, s.Idle/10), s.Idle/4)
 	}
-	return now >= max(s.Seen, s.Created)+grain
+	return now >= max(s.Seen, s.Created)+interval
 }
 
 const (

@@ -86,8 +86,8 @@ func (s *Settings) Validate() error {
 	return nil
 }
 
-// EventBounds returns for how long events are kept, and how many bytes of them for each organization.
-func (s *Settings) EventBounds() (life Time, size int) {
+// EventLimits returns for how long events are kept, and how many bytes of them for each organization.
+func (s *Settings) EventLimits() (retention Time, size int) {
 	return Time(cmp.Or(s.EventDays, defaultEventDays)) * day, cmp.Or(s.EventMegabytes, defaultEventMegabytes) << 20
 }
 

@@ -41,11 +41,11 @@ func TestSettings_Validate(t *testing.T) {
 	if err := new(directory.Settings).Validate(); err != nil {
 		t.Errorf("the zero value: %v", err)
 	}
-	most := directory.Settings{SettingsFields: directory.SettingsFields{NewSCIM: directory.SCIMActive, RequestRate: 1_000_000, DefaultPlan: "plan-7"}}
+	full := directory.Settings{SettingsFields: directory.SettingsFields{NewSCIM: directory.SCIMActive, RequestRate: 1_000_000, DefaultPlan: "plan-7"}}
 	for i := range directory.MaxPlans {
-		most.Plans = append(most.Plans, directory.Plan{Name: fmt.Sprint("plan-", i)})
+		full.Plans = append(full.Plans, directory.Plan{Name: fmt.Sprint("plan-", i)})
 	}
-	if err := most.Validate(); err != nil {
+	if err := full.Validate(); err != nil {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {
@@ -61,8 +61,8 @@ func TestSettings_Validate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { wantInvalid(t, c.settings.Validate(), c.field) })
 	}
-	most.Plans = append(most.Plans, directory.Plan{Name: "one more"})
-	if err := most.Validate(); directory.KindOf(err) != directory.KindTooLarge {
+	full.Plans = append(full.Plans, directory.Plan{Name: "one more"})
+	if err := full.Validate(); directory.KindOf(err) != directory.KindTooLarge {
 		t.Errorf("too many plans: %v", err)
 	}
 }

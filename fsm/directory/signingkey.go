@@ -28,12 +28,12 @@ func KeyUses() []KeyUse {
 // Valid reports whether u is one of the uses.
 func (u KeyUse) Valid() bool { return slices.Contains(KeyUses(), u) }
 
-// Life is the age of the newest key of a use at which another one is made.
-func (u KeyUse) Life() Time {
+// RotationInterval is the age of the newest key of a use at which another one is made.
+func (u KeyUse) RotationInterval() Time {
 	if u == KeyCertificate {
-		return CertificateLife - certificateOverlap
+		return CertificateLifetime - certificateOverlap
 	}
-	return keyLife
+	return keyRotationInterval
 }
 
 // Algorithm is what keys of a use sign with. Entra ID, for which the certificate is, takes RSA only, and documents PS256.
@@ -58,62 +58,62 @@ type SigningKey struct {
 }
 
 const (
-	// CertificateLife is how long the certificate of a key of KeyCertificate is valid.
-	CertificateLife = 2 * 365 * day
+	// CertificateLifetime is how long the certificate of a key of KeyCertificate is valid.
+	CertificateLifetime = 2 * 365 * day
 	// MaxSigningKeys bounds the keys of one use; the oldest goes.
 	MaxSigningKeys = 4
 	// MaxSigningKeyText bounds the id and each half of a key, in bytes.
 	MaxSigningKeyText = 4096
 
-	keyLife    = 30 * day
-	keyAhead   = hour
-	keyOverlap = day
+	keyRotationInterval = 30 * day
+	keyActivationDelay  = hour
+	keyOverlap          = day
 
 	certificateOverlap = 180 * day // for owners to upload the next certificate
 )
 
-// Signer picks, of the keys of one use with the oldest first, the one to sign with now. The first key of all signs at once.
-func Signer(keys []*SigningKey, now Time) (*SigningKey, bool) {
+// ActiveSigningKey picks, of the keys of one use with the oldest first, the one to sign with now. The first key of all signs at once.
+func ActiveSigningKey(keys []*SigningKey, now Time) (*SigningKey, bool) {
 	for i := len(keys) - 1; i >= 0; i-- {
-		if now >= keys[i].Created+keyAhead || i == 0 {
+		if now >= keys[i].Created+keyActivationDelay || i == 0 {
 			return keys[i], true
 		}
 	}
 	return nil, false
 }
 
-// Published picks, of the keys of one use with the oldest first, those whose signatures may still be checked.
-func Published(keys []*SigningKey, now Time) []*SigningKey {
+// PublishedKeys picks, of the keys of one use with the oldest first, those whose signatures may still be checked.
+func PublishedKeys(keys []*SigningKey, now Time) []*SigningKey {
 	for i := range keys {
-		if i+1 == len(keys) || now < keys[i+1].Created+keyAhead+keyOverlap {
+		if i+1 == len(keys) || now < keys[i+1].Created+keyActivationDelay+keyOverlap {
 			return keys[i:]
 		}
 	}
 	return nil
 }
 
-// Certified picks, of the keys of KeyCertificate with the oldest first, those whose certificates are valid, the newest first:
+// CertificateKeys picks, of the keys of KeyCertificate with the oldest first, those whose certificates are valid, the newest first:
 // at most two. People upload certificates when they find the time, so a provider may still have the older one only.
-func Certified(keys []*SigningKey, now Time) []*SigningKey {
+func CertificateKeys(keys []*SigningKey, now Time) []*SigningKey {
 	var certified []*SigningKey
 	for _, key := range slices.Backward(keys) {
-		if len(certified) < 2 && now < key.Created+CertificateLife {
+		if len(certified) < 2 && now < key.Created+CertificateLifetime {
 			certified = append(certified, key)
 		}
 	}
 	return certified
 }
 
-// CertifiedFor returns the keys of Certified in the order in which to try them at a connection's provider. Nobody knows which
+// CertificateKeysFor returns the keys of Certified in the order in which to try them at a connection's provider. Nobody knows which
 // certificate is there; it is likely to be the one of the time when the connection was made, unless its owner has told an end
 // that the older one does not reach.
-func CertifiedFor(c *Connection, keys []*SigningKey, now Time) []*SigningKey {
-	certified := Certified(keys, now)
+func CertificateKeysFor(c *Connection, keys []*SigningKey, now Time) []*SigningKey {
+	certified := CertificateKeys(keys, now)
 	if len(certified) < 2 {
 		return certified
 	}
 	newest, older := certified[0], certified[1]
-	renewed := c.SecretExpires > older.Created+CertificateLife+certificateOverlap
+	renewed := c.SecretExpires > older.Created+CertificateLifetime+certificateOverlap
 	if c.Created < newest.Created && !renewed {
 		return []*SigningKey{older, newest}
 	}

@@ -13,8 +13,8 @@ var plainLetters = strings.NewReplacer("ø", "o", "æ", "ae", "œ", "oe", "ł", 
 // umlauts are written so where they are missing.
 var umlauts = strings.NewReplacer("ä", "ae", "ö", "oe", "ü", "ue", "å", "aa", "ø", "oe")
 
-// Plain returns a folded text without marks: "muller" for "müller". Names are sorted by it.
-func Plain(folded string) string {
+// StripDiacritics returns a folded text without marks: "muller" for "müller". Names are sorted by it.
+func StripDiacritics(folded string) string {
 	if IsASCII(folded) {
 		return folded
 	}
@@ -33,7 +33,7 @@ func Spellings(folded string) string {
 		return folded
 	}
 	all := folded
-	for _, other := range []string{Plain(folded), Plain(umlauts.Replace(folded))} {
+	for _, other := range []string{StripDiacritics(folded), StripDiacritics(umlauts.Replace(folded))} {
 		if !strings.Contains(all, other) {
 			all += "\t" + other
 		}
@@ -41,7 +41,7 @@ func Spellings(folded string) string {
 	return all
 }
 
-// Like reports whether a folded text has a folded part, in any of its spellings.
-func Like(text, part string) bool {
+// ContainsSpelling reports whether a folded text has a folded part, in any of its spellings.
+func ContainsSpelling(text, part string) bool {
 	return strings.Contains(text, part) || !IsASCII(text) && strings.Contains(Spellings(text), part)
 }

@@ -1,12 +1,12 @@
 package directory
 
-// Bounds of staged changes. A change is kept for StagedLife after its last part.
+// Bounds of staged changes. A change is kept for StagedTTL after its last part.
 const (
 	MaxStagedChanges = 16        // per organization
 	MaxStagedNumbers = 1_000_000 // of all staged changes of an organization
 	MaxStagedParts   = 1000      // of one change
 	MaxStagedIDs     = 3000      // that a service should put into one command, so that it fits into one entry
-	StagedLife       = Time(120_000_000)
+	StagedTTL        = Time(120_000_000)
 )
 
 // ChangeID names a staged change: 128 random bits made by the service. The zero value names none.
@@ -27,8 +27,8 @@ type StagedPart struct{ Add, Remove []Number }
 // Expired reports whether the change is past its life at now.
 func (c *StagedChange) Expired(now Time) bool { return now >= c.Expires }
 
-// Numbers counts the numbers of all parts.
-func (c *StagedChange) Numbers() int {
+// MemberCount counts the numbers of all parts.
+func (c *StagedChange) MemberCount() int {
 	n := 0
 	for _, part := range c.Parts {
 		n += len(part.Add) + len(part.Remove)

@@ -8,15 +8,15 @@ import (
 
 // Bounds of an organization's sync log. Over MaxSyncText the oldest rows lose Document and Operations and stay.
 const (
-	MaxSyncIdle     = 2000      // rows that changed nothing
-	MaxSyncFailures = 5000      // rows of failures
-	MaxSyncChanges  = 10_000    // rows of changes, and one more for each person and group that there ever was
-	MostSyncChanges = 1_000_000 // rows of changes, however many people there are
-	MaxSyncRows     = 1000      // of all, before the sixth level
-	MaxSyncText     = 256 << 10 // bytes of Document and Operations of all rows
-	MaxSyncDocument = 8 << 10   // bytes of a Document that a service sends
-	MaxSyncBatch    = 200       // rows in one command
-	SyncLogLife     = 30 * day
+	MaxSyncIdle         = 2000      // rows that changed nothing
+	MaxSyncFailures     = 5000      // rows of failures
+	BaseSyncChangeLimit = 10_000    // rows of changes, and one more for each person and group that there ever was
+	HardSyncChangeLimit = 1_000_000 // rows of changes, however many people there are
+	MaxSyncRows         = 1000      // of all, before the sixth level
+	MaxSyncText         = 256 << 10 // bytes of Document and Operations of all rows
+	MaxSyncDocument     = 8 << 10   // bytes of a Document that a service sends
+	MaxSyncBatch        = 200       // rows in one command
+	SyncLogRetention    = 30 * day
 )
 
 const day = Time(24 * 3600 * 1_000_000)
@@ -111,72 +111,72 @@ type SyncRow struct {
 // Failed reports whether the row is a failure.
 func (r *SyncRow) Failed() bool { return r.Status >= 400 }
 
-// Text counts the bytes that MaxSyncText bounds.
-func (r *SyncRow) Text() int { return len(r.Document) + len(r.Operations) }
+// TextSize counts the bytes that MaxSyncText bounds.
+func (r *SyncRow) TextSize() int { return len(r.Document) + len(r.Operations) }
 
-// Fit returns the row with every text and list within its bound: texts are cut, a Document over MaxSyncDocument is left out.
-func (r SyncRow) Fit() SyncRow {
-	r.ID = ResourceID(Cut(string(r.ID), maxSyncID))
-	r.Name = Cut(r.Name, maxSyncName)
-	r.Actor = Cut(r.Actor, maxSyncName)
-	r.Resource = Cut(r.Resource, maxSyncWord)
-	r.Detail = Cut(r.Detail, maxSyncDetail)
-	r.ScimType = Cut(r.ScimType, maxSyncWord)
-	r.SyncNote = r.SyncNote.Fit()
+// Truncate returns the row with every text and list within its bound: texts are cut, a Document over MaxSyncDocument is left out.
+func (r SyncRow) Truncate() SyncRow {
+	r.ID = ResourceID(Truncate(string(r.ID), maxSyncID))
+	r.Name = Truncate(r.Name, maxSyncName)
+	r.Actor = Truncate(r.Actor, maxSyncName)
+	r.Resource = Truncate(r.Resource, maxSyncWord)
+	r.Detail = Truncate(r.Detail, maxSyncDetail)
+	r.ScimType = Truncate(r.ScimType, maxSyncWord)
+	r.SyncNote = r.SyncNote.Truncate()
 	if len(r.Document) > MaxSyncDocument {
 		r.Document = ""
 	}
 	return r
 }
 
-// Fit returns the note with every text and list within its bound.
-func (n SyncNote) Fit() SyncNote {
-	n.Request = Cut(n.Request, maxSyncWord)
-	n.Client = Cut(n.Client, maxSyncClient)
-	n.Operations = Cut(n.Operations, maxSyncOperations)
-	n.Changes = cutList(n.Changes, maxSyncChanges)
-	n.Quirks = cutList(n.Quirks, maxSyncQuirks)
-	n.LeftOut = cutList(n.LeftOut, maxSyncLeftOut)
+// Truncate returns the note with every text and list within its bound.
+func (n SyncNote) Truncate() SyncNote {
+	n.Request = Truncate(n.Request, maxSyncWord)
+	n.Client = Truncate(n.Client, maxSyncClient)
+	n.Operations = Truncate(n.Operations, maxSyncOperations)
+	n.Changes = truncateList(n.Changes, maxSyncChanges)
+	n.Quirks = truncateList(n.Quirks, maxSyncQuirks)
+	n.LeftOut = truncateList(n.LeftOut, maxSyncLeftOut)
 	return n
 }
 
-// Cut returns at most n bytes of s, at the end of a character and with a mark where something is missing.
-func Cut(s string, n int) string {
-	const mark = "…"
+// Truncate returns at most n bytes of s, at the end of a character and with a mark where something is missing.
+func Truncate(s string, n int) string {
+	const ellipsis = "…"
 	if len(s) <= n {
 		return s
 	}
-	n -= len(mark)
+	n -= len(ellipsis)
 	for n > 0 && !utf8.RuneStart(s[n]) {
 		n--
 	}
-	return s[:n] + mark
+	return s[:n] + ellipsis
 }
 
-func cutList(list []string, n int) []string {
+func truncateList(list []string, n int) []string {
 	list = list[:min(len(list), n)]
 	if !slices.ContainsFunc(list, func(s string) bool { return len(s) > maxSyncName }) {
 		return list
 	}
 	list = slices.Clone(list)
 	for i := range list {
-		list[i] = Cut(list[i], maxSyncName)
+		list[i] = Truncate(list[i], maxSyncName)
 	}
 	return list
 }
 
-// Own returns the row with texts of its own, so that it keeps nothing else alive.
-func (r SyncRow) Own() SyncRow {
+// Clone returns the row with texts of its own, so that it keeps nothing else alive.
+func (r SyncRow) Clone() SyncRow {
 	for _, text := range []*string{
 		&r.Actor, &r.Resource, (*string)(&r.ID), &r.Name, &r.Detail, &r.ScimType, &r.Request, &r.Client, &r.Operations, &r.Document,
 	} {
 		*text = strings.Clone(*text)
 	}
-	r.Changes, r.Quirks, r.LeftOut = ownTexts(r.Changes), ownTexts(r.Quirks), ownTexts(r.LeftOut)
+	r.Changes, r.Quirks, r.LeftOut = cloneStrings(r.Changes), cloneStrings(r.Quirks), cloneStrings(r.LeftOut)
 	return r
 }
 
-func ownTexts(list []string) []string {
+func cloneStrings(list []string) []string {
 	list = slices.Clone(list)
 	for i := range list {
 		list[i] = strings.Clone(list[i])
@@ -192,7 +192,7 @@ const (
 	SyncIdle SyncOutcome = iota // all was so already
 	SyncFailed
 	SyncChanged
-	SyncOutcomes
+	NumSyncOutcomes
 )
 
 // SyncCommon is what the rows of one sync have in common.
@@ -232,12 +232,12 @@ func (c *SyncCommon) Equal(d *SyncCommon) bool {
 		slices.Equal(c.LeftOut, d.LeftOut)
 }
 
-// Own returns the same with texts of its own, so that it keeps nothing else alive.
-func (c SyncCommon) Own() *SyncCommon {
+// Clone returns the same with texts of its own, so that it keeps nothing else alive.
+func (c SyncCommon) Clone() *SyncCommon {
 	for _, text := range []*string{&c.Actor, &c.Resource, &c.ScimType, &c.Client} {
 		*text = strings.Clone(*text)
 	}
-	c.Changes, c.Quirks, c.LeftOut = ownTexts(c.Changes), ownTexts(c.Quirks), ownTexts(c.LeftOut)
+	c.Changes, c.Quirks, c.LeftOut = cloneStrings(c.Changes), cloneStrings(c.Quirks), cloneStrings(c.LeftOut)
 	return &c
 }
 

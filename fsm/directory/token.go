@@ -15,8 +15,8 @@ const (
 // Valid reports whether k is one of the kinds.
 func (k TokenKind) Valid() bool { return k <= TokenRefresh }
 
-// Most returns how many tokens of the kind an organization, or else a client, may hold.
-func (k TokenKind) Most() int {
+// Limit returns how many tokens of the kind an organization, or else a client, may hold.
+func (k TokenKind) Limit() int {
 	if k == TokenBearer {
 		return MaxTokens
 	}
@@ -48,8 +48,8 @@ type Token struct {
 // Expired reports whether the token is past its life at now.
 func (t *Token) Expired(now Time) bool { return t.Expires != 0 && now >= t.Expires }
 
-// Opens reports whether the token authenticates SCIM requests at now.
-func (t *Token) Opens(now Time) bool { return t.Kind != TokenRefresh && !t.Expired(now) }
+// CanAuthenticate reports whether the token authenticates SCIM requests at now.
+func (t *Token) CanAuthenticate(now Time) bool { return t.Kind != TokenRefresh && !t.Expired(now) }
 
 // ValidateTokenName wants 1 to 200 characters.
 func ValidateTokenName(name string) error {

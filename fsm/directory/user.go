@@ -55,18 +55,18 @@ func (u *User) Email() string {
 	return u.Emails[0]
 }
 
-// OwnName returns what people call the person; empty where there is nothing but an address or an account.
-func (u *User) OwnName() string {
+// PersonalName returns what people call the person; empty where there is nothing but an address or an account.
+func (u *User) PersonalName() string {
 	if u.Source == SourceRoot || strings.Contains(u.DisplayName, "@") {
 		return ""
 	}
 	return u.DisplayName
 }
 
-// Mentions reports whether the user name, the display name or an address is Like a folded text.
-func (u *User) Mentions(part string) bool {
-	return Like(u.UserNameKey, part) || Like(Fold(u.DisplayName), part) ||
-		slices.ContainsFunc(u.Emails, func(email string) bool { return Like(email, part) })
+// MatchesSearch reports whether the user name, the display name or an address is Like a folded text.
+func (u *User) MatchesSearch(term string) bool {
+	return ContainsSpelling(u.UserNameKey, term) || ContainsSpelling(Fold(u.DisplayName), term) ||
+		slices.ContainsFunc(u.Emails, func(email string) bool { return ContainsSpelling(email, term) })
 }
 
 // Group is one SCIM group of one organization. Its members are kept apart, as pairs of numbers.
@@ -75,7 +75,7 @@ type Group struct {
 	Number         Number
 	Source         Source
 	DisplayName    string // as given (RFC 7643 §4.2)
-	DisplayNameKey string // Fold(DisplayName), shared only by groups that are ToldApart
+	DisplayNameKey string // Fold(DisplayName), shared only by groups that are HasDifferentExternalID
 	ExternalID     string
 	Attributes     string     // the canonical SCIM document without id, meta, members
 	Former         ResourceID // Origin of the deleted group whose place it took; empty: none
@@ -93,9 +93,9 @@ func (g *Group) Origin() ResourceID {
 	return g.ID
 }
 
-// ToldApart reports whether the group and another one of the same name are two groups of the identity provider's directory:
+// HasDifferentExternalID reports whether the group and another one of the same name are two groups of the identity provider's directory:
 // both have an externalId, and these differ.
-func (g *Group) ToldApart(externalID string) bool {
+func (g *Group) HasDifferentExternalID(externalID string) bool {
 	return g.ExternalID != "" && externalID != "" && g.ExternalID != externalID
 }
 

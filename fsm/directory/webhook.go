@@ -37,7 +37,7 @@ type WebhookFields struct {
 type WebhookProgress struct {
 	Cursor     EventPosition // of the last event that was taken, or given up
 	Failing    Time          // since when the next one is refused; 0: it is not
-	Told       bool          // the people who can fix it were told
+	Notified   bool          // the people who can fix it were told
 	Deliveries []Delivery    // the last ones, oldest first
 	Gone       Time          // since when the webhook is paused because its receiver said that it is gone; 0: it did not
 	Resume     Time          // nothing is sent before: the receiver asked for that
@@ -58,10 +58,10 @@ const (
 	MaxWebhooks = 20
 	// MaxDeliveries bounds what is kept of a webhook's tries.
 	MaxDeliveries = 50
-	// WebhookLife is how long one event is tried.
-	WebhookLife Time = 2 * day
-	// WebhookAlarm is how long an event is refused until people are told.
-	WebhookAlarm Time = 15 * 60 * 1_000_000
+	// WebhookRetryPeriod is how long one event is tried.
+	WebhookRetryPeriod Time = 2 * day
+	// WebhookAlertDelay is how long an event is refused until people are told.
+	WebhookAlertDelay Time = 15 * 60 * 1_000_000
 
 	maxWebhookURL   = 2000
 	maxWebhookTypes = 30
@@ -71,18 +71,18 @@ const (
 // logTypes begin the types of events that are rows of an organization's logs. A webhook gets them only if it names them.
 var logTypes = []string{"audit.", "sign-in."}
 
-// isLog reports whether a type, or the beginning of one, is that of a log.
-func isLog(eventType string) bool {
+// isLogType reports whether a type, or the beginning of one, is that of a log.
+func isLogType(eventType string) bool {
 	return slices.ContainsFunc(logTypes, func(log string) bool { return strings.HasPrefix(eventType, log) })
 }
 
 // WantsLogs reports whether the webhook is for the logs, too.
-func (w *Webhook) WantsLogs() bool { return slices.ContainsFunc(w.Types, isLog) }
+func (w *Webhook) WantsLogs() bool { return slices.ContainsFunc(w.Types, isLogType) }
 
 // Wants reports whether the webhook is for events of a type.
 func (w *Webhook) Wants(eventType string) bool {
 	if len(w.Types) == 0 {
-		return !isLog(eventType)
+		return !isLogType(eventType)
 	}
 	return slices.ContainsFunc(w.Types, func(t string) bool {
 		return t == eventType || strings.HasSuffix(t, ".") && strings.HasPrefix(eventType, t)
@@ -100,29 +100,29 @@ func (w *Webhook) Validate() error {
 		return Errorf(KindTooLarge, "types", "at most %d types", maxWebhookTypes)
 	}
 	for _, t := range w.Types {
-		if !isLog(t) && !slices.ContainsFunc(eventNames[1:], func(name string) bool { return name == t || strings.HasSuffix(t, ".") && strings.HasPrefix(name, t) }) {
-			return Errorf(KindInvalid, "types", "there are no events of type %q", Cut(t, maxNameLength))
+		if !isLogType(t) && !slices.ContainsFunc(eventNames[1:], func(name string) bool { return name == t || strings.HasSuffix(t, ".") && strings.HasPrefix(name, t) }) {
+			return Errorf(KindInvalid, "types", "there are no events of type %q", Truncate(t, maxNameLength))
 		}
 	}
 	return nil
 }
 
-// Stops reports whether a receiver said with an answer that it wants no more events.
-func (d *Delivery) Stops() bool { return d.Status == statusGone }
+// IsGone reports whether a receiver said with an answer that it wants no more events.
+func (d *Delivery) IsGone() bool { return d.Status == statusGone }
 
 const statusGone = 410
 
-// After returns the progress once something was tried.
-func (p WebhookProgress) After(cursor EventPosition, failing Time, tries []Delivery) WebhookProgress {
+// WithAttempts returns the progress once something was tried.
+func (p WebhookProgress) WithAttempts(cursor EventPosition, failing Time, attempts []Delivery) WebhookProgress {
 	if failing == 0 {
-		p.Told = false
+		p.Notified = false
 	}
 	p.Cursor, p.Failing = cursor, failing
-	p.Deliveries = slices.Concat(p.Deliveries, tries)
+	p.Deliveries = slices.Concat(p.Deliveries, attempts)
 	p.Deliveries = slices.Clone(p.Deliveries[max(0, len(p.Deliveries)-MaxDeliveries):])
 	for i := range p.Deliveries {
-		p.Deliveries[i].Type = Cut(p.Deliveries[i].Type, maxNameLength)
-		p.Deliveries[i].Problem = Cut(p.Deliveries[i].Problem, maxProblem)
+		p.Deliveries[i].Type = Truncate(p.Deliveries[i].Type, maxNameLength)
+		p.Deliveries[i].Problem = Truncate(p.Deliveries[i].Problem, maxProblem)
 	}
 	return p
 }

@@ -16,87 +16,87 @@ type Cause struct {
 	Request string
 }
 
-// Less is what somebody who is active all along has no more.
-type Less struct {
+// AccessReduction is what somebody who is active all along has no more.
+type AccessReduction struct {
 	Organization *state.Organization
 	User         *directory.User
 	Role         directory.RoleID // of the ranked ones, and empty where there is as high a one
 	Roles        []directory.RoleID
-	Teams        []LessTeam // left, or with a lower role
+	Teams        []LostTeam // left, or with a lower role
 }
 
-// LessTeam is a team that somebody was in, and the role there.
-type LessTeam struct {
+// LostTeam is a team that somebody was in, and the role there.
+type LostTeam struct {
 	state.TeamRole
-	state.Place
+	state.TeamInfo
 }
 
-// Tell writes the events of all that was touched since it was called last. It returns who may do less than before.
-func Tell(s *state.State, cause Cause) (less []Less) {
+// Emit writes the events of all that was touched since it was called last. It returns who may do less than before.
+func Emit(s *state.State, cause Cause) (reductions []AccessReduction) {
 	ordinal := uint32(0)
-	for _, o := range s.Changed() {
-		t := telling{organization: o, changes: o.Changes(), cause: cause, ordinal: ordinal}
-		t.tell()
-		ordinal, less = t.ordinal, append(less, t.less...)
-		s.AddEvents(o, t.rows)
+	for _, o := range s.ChangedOrganizations() {
+		e := emitter{organization: o, changes: o.Changes(), cause: cause, ordinal: ordinal}
+		e.emitAll()
+		ordinal, reductions = e.ordinal, append(reductions, e.reductions...)
+		s.AddEvents(o, e.rows)
 	}
-	for _, gone := range s.Gone() {
-		if move := s.Move(gone.ID); move.State == directory.MoveLeft {
+	for _, removed := range s.TakeDeletedOrganizations() {
+		if move := s.Move(removed.ID); move.State == directory.MoveLeft {
 			s.AddEvents(nil, []*directory.EventRow{move.Event()})
 			continue
 		}
 		s.AddEvents(nil, []*directory.EventRow{{
-			EventPosition: directory.EventPosition{Seq: cause.Seq, Ordinal: ordinal, At: cause.At}, Organization: gone.ID,
-			Kind: directory.OrganizationDeleted, Actor: cause.Actor, ID: directory.ResourceID(gone.ID), Name: gone.Name, Reference: gone.ReferenceID,
+			EventPosition: directory.EventPosition{Seq: cause.Seq, Ordinal: ordinal, At: cause.At}, Organization: removed.ID,
+			Kind: directory.OrganizationDeleted, Actor: cause.Actor, ID: directory.ResourceID(removed.ID), Name: removed.Name, Reference: removed.ReferenceID,
 		}})
 		ordinal++
 	}
-	return less
+	return reductions
 }
 
-// TellSwept writes the events of what was swept because its time was over. They have a seq of their own, as if a command had done it.
-func TellSwept(s *state.State) {
-	if len(s.Changed()) > 0 {
-		Tell(s, Cause{Seq: s.NextSeq(), At: s.At(), Actor: "region"})
+// EmitExpired writes the events of what was swept because its time was over. They have a seq of their own, as if a command had done it.
+func EmitExpired(s *state.State) {
+	if len(s.ChangedOrganizations()) > 0 {
+		Emit(s, Cause{Seq: s.NextSeq(), At: s.At(), Actor: "region"})
 	}
 }
 
-// maxTold is the size of the largest arrival that events tell of, in users, groups and memberships.
-const maxTold = 10_000
+// maxArrivalSize is the size of the largest arrival that events tell of, in users, groups and memberships.
+const maxArrivalSize = 10_000
 
-// TellArrival writes the events of an organization that came whole. Of a large one they would not fit the feed, which has a gap then: its
+// EmitArrival writes the events of an organization that came whole. Of a large one they would not fit the feed, which has a gap then: its
 // readers take a new snapshot.
-func TellArrival(s *state.State, o *state.Organization, cause Cause) {
-	t := telling{organization: o}
-	if o.Size() <= maxTold {
-		t.changes = allNew(o)
-		t.tell()
+func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
+	e := emitter{organization: o}
+	if o.Size() <= maxArrivalSize {
+		e.changes = changesFromEmpty(o)
+		e.emitAll()
 	} else {
-		o.LoseEvents(directory.EventPosition{Seq: cause.Seq, At: cause.At})
-		t.ordinal++
-		t.record(nil)
+		o.MarkEventsDropped(directory.EventPosition{Seq: cause.Seq, At: cause.At})
+		e.ordinal++
+		e.emitOrganization(nil)
 	}
-	for _, row := range t.rows { // only now, or people who are older than the cause would be told as restored
+	for _, row := range e.rows { // only now, or people who are older than the cause would be told as restored
 		row.Seq, row.At, row.Actor = cause.Seq, cause.At, cause.Actor
 	}
-	s.AddEvents(o, t.rows)
+	s.AddEvents(o, e.rows)
 }
 
 // Snapshot returns what would be told if everything in an organization were new, as of a time.
 func Snapshot(o *state.Organization, at directory.Time) []*directory.EventRow {
-	t := telling{organization: o, changes: allNew(o)}
-	t.tell()
-	for _, row := range t.rows {
+	e := emitter{organization: o, changes: changesFromEmpty(o)}
+	e.emitAll()
+	for _, row := range e.rows {
 		row.At = at
 	}
-	return t.rows
+	return e.rows
 }
 
-// allNew returns changes by which nothing was there before.
-func allNew(o *state.Organization) *state.Changes {
+// changesFromEmpty returns changes by which nothing was there before.
+func changesFromEmpty(o *state.Organization) *state.Changes {
 	all := &state.Changes{
-		Touched: true, People: make(map[directory.Number]*state.Person), Groups: make(map[directory.Number]*directory.Group),
-		Members: make(map[state.Member]bool), Teams: make(map[directory.TeamID]state.Place),
+		RecordChanged: true, People: make(map[directory.Number]*state.Person), Groups: make(map[directory.Number]*directory.Group),
+		Members: make(map[state.Member]bool), Teams: make(map[directory.TeamID]state.TeamInfo),
 		Connections: make(map[directory.ConnectionID]*directory.Connection),
 	}
 	for user := range o.AllUsers() {
@@ -111,113 +111,113 @@ func allNew(o *state.Organization) *state.Changes {
 	for connection := range o.Connections() {
 		all.Connections[connection.ID] = nil
 	}
-	for group := range o.LeadingGroupsFromName("") {
-		all.Teams[group.Team] = state.Place{}
+	for group := range o.EffectiveGroupsFromName("") {
+		all.Teams[group.Team] = state.TeamInfo{}
 	}
-	for team := range o.KeptTeamsFromName("") {
-		all.Teams[team.ID] = state.Place{}
+	for team := range o.StoredTeamsFromName("") {
+		all.Teams[team.ID] = state.TeamInfo{}
 	}
 	return all
 }
 
-// telling turns the changes of one organization into events: first what comes, then who is where, then what goes. So somebody who applies
+// emitter turns the changes of one organization into events: first what comes, then who is where, then what goes. So somebody who applies
 // them in their order never meets a member of a group or team that is not there.
-type telling struct {
+type emitter struct {
 	organization *state.Organization
 	changes      *state.Changes
 	cause        Cause
 	ordinal      uint32
 	rows         []*directory.EventRow
-	less         []Less
+	reductions   []AccessReduction
 }
 
-func (t *telling) add(row *directory.EventRow) {
-	row.Organization = t.organization.Record().ID
-	row.EventPosition = directory.EventPosition{Seq: t.cause.Seq, Ordinal: t.ordinal, At: t.cause.At}
-	row.Actor, row.Request = t.cause.Actor, t.cause.Request
-	t.ordinal += uint32(row.Events())
-	t.rows = append(t.rows, row)
+func (e *emitter) add(row *directory.EventRow) {
+	row.Organization = e.organization.Record().ID
+	row.EventPosition = directory.EventPosition{Seq: e.cause.Seq, Ordinal: e.ordinal, At: e.cause.At}
+	row.Actor, row.Request = e.cause.Actor, e.cause.Request
+	e.ordinal += uint32(row.EventCount())
+	e.rows = append(e.rows, row)
 }
 
-func (t *telling) tell() {
-	o, c := t.organization, t.changes
-	if c.Touched {
-		t.record(c.Record)
+func (e *emitter) emitAll() {
+	o, c := e.organization, e.changes
+	if c.RecordChanged {
+		e.emitOrganization(c.Record)
 	}
-	t.connections()
-	numbers := sorted(c.People)
+	e.emitConnections()
+	numbers := sortedKeys(c.People)
 	after := make([]*state.Person, len(numbers))
 	for i, n := range numbers {
-		after[i] = c.PersonNow(o, n)
-		t.came(c.People[n], after[i])
+		after[i] = c.CurrentPerson(o, n)
+		e.emitUser(c.People[n], after[i])
 	}
-	for _, user := range c.Retold {
-		t.add(t.userRow(directory.UserUpdated, &state.Person{User: user, Phone: o.OwnPhone(user.Number)}))
+	for _, user := range c.Republished {
+		e.add(e.userRow(directory.UserUpdated, &state.Person{User: user, Phone: o.StoredPhone(user.Number)}))
 	}
-	groups, teams := sorted(c.Groups), sorted(c.Teams)
+	groups, teams := sortedKeys(c.Groups), sortedKeys(c.Teams)
 	for _, n := range groups {
-		t.group(n, c.Groups[n])
+		e.emitGroup(n, c.Groups[n])
 	}
 	for _, id := range teams {
-		t.team(id, c.Teams[id])
+		e.emitTeam(id, c.Teams[id])
 	}
-	t.members()
-	t.access(numbers, after)
+	e.emitGroupMembers()
+	e.emitAccess(numbers, after)
 	for _, id := range teams {
-		if c.Teams[id].Exists && !o.PlaceNow(id).Exists {
-			t.add(&directory.EventRow{Kind: directory.TeamDeleted, ID: directory.ResourceID(id), Name: c.Teams[id].Name, Reference: t.teamReference(id)})
+		if c.Teams[id].Exists && !o.CurrentTeam(id).Exists {
+			e.add(&directory.EventRow{Kind: directory.TeamDeleted, ID: directory.ResourceID(id), Name: c.Teams[id].Name, Reference: e.teamReference(id)})
 		}
 	}
 	for _, n := range groups {
-		if _, there := o.GroupByNumber(n); !there && c.Groups[n] != nil {
-			t.add(groupRow(directory.GroupDeleted, c.Groups[n]))
+		if _, ok := o.GroupByNumber(n); !ok && c.Groups[n] != nil {
+			e.add(groupRow(directory.GroupDeleted, c.Groups[n]))
 		}
 	}
 	for i, n := range numbers {
 		if before := c.People[n]; before.User != nil && after[i].User == nil {
-			t.add(t.userRow(directory.UserDeleted, before))
+			e.add(e.userRow(directory.UserDeleted, before))
 		}
 	}
 	for _, session := range c.Sessions {
-		t.add(&directory.EventRow{Kind: directory.SessionEnded, ID: directory.ResourceID(session.ID), Name: string(session.User), Reference: t.userReference(session.User)})
+		e.add(&directory.EventRow{Kind: directory.SessionEnded, ID: directory.ResourceID(session.ID), Name: string(session.User), Reference: e.userReference(session.User)})
 	}
 	for _, user := range c.Erased {
-		t.add(&directory.EventRow{Kind: directory.UserErased, Number: user.Number, ID: user.ID, Reference: t.userReference(user.ID)})
+		e.add(&directory.EventRow{Kind: directory.UserErased, Number: user.Number, ID: user.ID, Reference: e.userReference(user.ID)})
 	}
 }
 
-// sorted returns the keys in order. Most commands touch one thing or none.
-func sorted[K cmp.Ordered, V any](of map[K]V) []K {
-	if len(of) == 0 {
+// sortedKeys returns the keys in order. Most commands touch one thing or none.
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
+	if len(m) == 0 {
 		return nil
 	}
-	keys := make([]K, 0, len(of))
-	for key := range of { // any order: sorted below
+	keys := make([]K, 0, len(m))
+	for key := range m { // any order: sorted below
 		keys = append(keys, key)
 	}
 	slices.Sort(keys)
 	return keys
 }
 
-func (t *telling) record(before *directory.Organization) {
-	after := t.organization.Record()
+func (e *emitter) emitOrganization(before *directory.Organization) {
+	after := e.organization.Record()
 	row := &directory.EventRow{Kind: directory.OrganizationCreated, ID: directory.ResourceID(after.ID), Name: after.Name, Suspended: after.Suspended}
 	if before != nil {
 		row.Kind = directory.OrganizationUpdated
 	}
-	t.add(row)
+	e.add(row)
 }
 
-// connections tells how people can sign in: through which issuers.
-func (t *telling) connections() {
-	for _, id := range sorted(t.changes.Connections) {
-		before := t.changes.Connections[id]
-		after, there := t.organization.Connection(id)
+// emitConnections tells how people can sign in: through which issuers.
+func (e *emitter) emitConnections() {
+	for _, id := range sortedKeys(e.changes.Connections) {
+		before := e.changes.Connections[id]
+		after, exists := e.organization.Connection(id)
 		row := &directory.EventRow{Kind: directory.ConnectionUpdated, ID: directory.ResourceID(id)}
 		switch {
-		case !there && before == nil, there && before != nil && before.Issuer == after.Issuer && before.Enabled == after.Enabled:
+		case !exists && before == nil, exists && before != nil && before.Issuer == after.Issuer && before.Enabled == after.Enabled:
 			continue
-		case !there:
+		case !exists:
 			row.Kind, row.Name, row.Suspended = directory.ConnectionDeleted, before.Issuer, true
 		case before == nil:
 			row.Kind = directory.ConnectionCreated
@@ -225,33 +225,33 @@ func (t *telling) connections() {
 		default:
 			row.Name, row.Suspended = after.Issuer, !after.Enabled
 		}
-		t.add(row)
+		e.add(row)
 	}
 }
 
-func (t *telling) userRow(kind directory.EventKind, who *state.Person) *directory.EventRow {
-	return &directory.EventRow{Kind: kind, Number: who.User.Number, ID: who.User.ID, User: who.User, Phone: who.Phone, Reference: t.userReference(who.User.ID)}
+func (e *emitter) userRow(kind directory.EventKind, person *state.Person) *directory.EventRow {
+	return &directory.EventRow{Kind: kind, Number: person.User.Number, ID: person.User.ID, User: person.User, Phone: person.Phone, Reference: e.userReference(person.User.ID)}
 }
 
 // userReference is never the reference id that somebody has passed on: an application would end the successor's access by it.
-func (t *telling) userReference(id directory.ResourceID) string {
-	return cmp.Or(t.organization.ReferenceID(directory.OfUser, string(id)), t.changes.Forgotten[id])
+func (e *emitter) userReference(id directory.ResourceID) string {
+	return cmp.Or(e.organization.ReferenceID(directory.ReferenceUser, string(id)), e.changes.ErasedReferences[id])
 }
 
-func (t *telling) teamReference(id directory.TeamID) string {
-	return t.organization.ReferenceID(directory.OfTeam, string(id))
+func (e *emitter) teamReference(id directory.TeamID) string {
+	return e.organization.ReferenceID(directory.ReferenceTeam, string(id))
 }
 
 func groupRow(kind directory.EventKind, group *directory.Group) *directory.EventRow {
 	return &directory.EventRow{Kind: kind, Number: group.Number, ID: group.ID, Name: group.DisplayName}
 }
 
-func (t *telling) came(before, after *state.Person) {
+func (e *emitter) emitUser(before, after *state.Person) {
 	kind := directory.UserUpdated
 	switch {
-	case after.User == nil || before.User == after.User && before.Reference == after.Reference && before.Phone == after.Phone && (after.Phone == nil || t.samePhones()):
+	case after.User == nil || before.User == after.User && before.Reference == after.Reference && before.Phone == after.Phone && (after.Phone == nil || e.phonePolicyUnchanged()):
 		return
-	case before.User == nil && after.User.Created < t.cause.At:
+	case before.User == nil && after.User.Created < e.cause.At:
 		kind = directory.UserRestored
 	case before.User == nil:
 		kind = directory.UserCreated
@@ -260,27 +260,27 @@ func (t *telling) came(before, after *state.Person) {
 	case !before.User.Active && after.User.Active:
 		kind = directory.UserActivated
 	}
-	t.add(t.userRow(kind, after))
+	e.add(e.userRow(kind, after))
 }
 
-// samePhones reports whether the same telephone numbers count as before.
-func (t *telling) samePhones() bool {
-	return t.changes.Record == nil || t.changes.Record.Phone == t.organization.Record().Phone
+// phonePolicyUnchanged reports whether the same telephone numbers count as before.
+func (e *emitter) phonePolicyUnchanged() bool {
+	return e.changes.Record == nil || e.changes.Record.Phone == e.organization.Record().Phone
 }
 
-func (t *telling) group(n directory.Number, before *directory.Group) {
-	after, there := t.organization.GroupByNumber(n)
+func (e *emitter) emitGroup(n directory.Number, before *directory.Group) {
+	after, exists := e.organization.GroupByNumber(n)
 	switch {
-	case !there:
+	case !exists:
 	case before == nil:
-		t.add(groupRow(directory.GroupCreated, after))
+		e.add(groupRow(directory.GroupCreated, after))
 	case before.DisplayName != after.DisplayName:
-		t.add(groupRow(directory.GroupUpdated, after))
+		e.add(groupRow(directory.GroupUpdated, after))
 	}
 }
 
-func (t *telling) team(id directory.TeamID, before state.Place) {
-	after := t.organization.PlaceNow(id)
+func (e *emitter) emitTeam(id directory.TeamID, before state.TeamInfo) {
+	after := e.organization.CurrentTeam(id)
 	row := &directory.EventRow{Kind: directory.TeamCreated, ID: directory.ResourceID(id), Name: after.Name, Reference: after.Reference}
 	switch {
 	case !after.Exists || before == after:
@@ -288,37 +288,37 @@ func (t *telling) team(id directory.TeamID, before state.Place) {
 	case before.Exists:
 		row.Kind = directory.TeamUpdated
 	}
-	t.add(row)
+	e.add(row)
 }
 
-// members tells who came into which group and who left, by group.
-func (t *telling) members() {
-	if joined := t.changes.Joined; len(joined.Members) > 0 && len(t.changes.Members) == 0 { // they may be many, and are in order
-		row := t.membersRow(directory.GroupMemberAdded, joined.Group)
+// emitGroupMembers tells who came into which group and who left, by group.
+func (e *emitter) emitGroupMembers() {
+	if joined := e.changes.Joined; len(joined.Members) > 0 && len(e.changes.Members) == 0 { // they may be many, and are in order
+		row := e.membersRow(directory.GroupMemberAdded, joined.Group)
 		row.People = slices.Clone(joined.Members)
-		t.add(row)
+		e.add(row)
 		return
 	}
-	var came, left []state.Member
-	for _, number := range t.changes.Joined.Members {
-		member := state.Member{Group: t.changes.Joined.Group, Member: number}
-		if _, left := t.changes.Members[member]; !left {
-			came = append(came, member)
+	var added, removed []state.Member
+	for _, number := range e.changes.Joined.Members {
+		member := state.Member{Group: e.changes.Joined.Group, Member: number}
+		if _, changed := e.changes.Members[member]; !changed {
+			added = append(added, member)
 		}
 	}
-	for member, was := range t.changes.Members { // any order: membersOf sorts
-		switch is := t.organization.IsMember(member.Group, member.Member); {
-		case is && !was:
-			came = append(came, member)
-		case was && !is:
-			left = append(left, member)
+	for member, wasMember := range e.changes.Members { // any order: emitMemberRows sorts
+		switch isMember := e.organization.IsMember(member.Group, member.Member); {
+		case isMember && !wasMember:
+			added = append(added, member)
+		case wasMember && !isMember:
+			removed = append(removed, member)
 		}
 	}
-	t.membersOf(directory.GroupMemberAdded, came)
-	t.membersOf(directory.GroupMemberRemoved, left)
+	e.emitMemberRows(directory.GroupMemberAdded, added)
+	e.emitMemberRows(directory.GroupMemberRemoved, removed)
 }
 
-func (t *telling) membersOf(kind directory.EventKind, members []state.Member) {
+func (e *emitter) emitMemberRows(kind directory.EventKind, members []state.Member) {
 	slices.SortFunc(members, func(a, b state.Member) int {
 		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Member, b.Member))
 	})
@@ -326,22 +326,22 @@ func (t *telling) membersOf(kind directory.EventKind, members []state.Member) {
 	for i, member := range members {
 		if i == 0 || members[i-1].Group != member.Group {
 			if row != nil {
-				t.add(row)
+				e.add(row)
 			}
-			row = t.membersRow(kind, member.Group)
+			row = e.membersRow(kind, member.Group)
 		}
 		row.People = append(row.People, member.Member)
 	}
 	if row != nil {
-		t.add(row)
+		e.add(row)
 	}
 }
 
 // membersRow is about members of a group, which may be gone.
-func (t *telling) membersRow(kind directory.EventKind, n directory.Number) *directory.EventRow {
-	group, there := t.organization.GroupByNumber(n)
-	if !there {
-		group = t.changes.Groups[n]
+func (e *emitter) membersRow(kind directory.EventKind, n directory.Number) *directory.EventRow {
+	group, ok := e.organization.GroupByNumber(n)
+	if !ok {
+		group = e.changes.Groups[n]
 	}
 	return &directory.EventRow{Kind: kind, ID: group.ID, Name: group.DisplayName}
 }
@@ -361,40 +361,40 @@ func (a accessChange) compare(b accessChange) int {
 	return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.team, b.team), cmp.Compare(a.role, b.role), slices.Compare(a.roles, b.roles))
 }
 
-// access tells what the people who were touched may do now, those with the same change together.
-func (t *telling) access(numbers []directory.Number, after []*state.Person) {
+// emitAccess tells what the people who were touched may do now, those with the same change together.
+func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) {
 	var changes []accessChange
 	for i, n := range numbers {
-		before, after, known := t.changes.People[n], after[i], len(changes)
+		before, after, prevLen := e.changes.People[n], after[i], len(changes)
 		if before.Role != after.Role || !slices.Equal(before.Roles, after.Roles) {
 			changes = append(changes, accessChange{kind: directory.RoleChanged, role: after.Role, roles: after.Roles, person: n})
 		}
 		compareTeams(before.Teams, after.Teams, func(kind directory.EventKind, team state.TeamRole) {
 			changes = append(changes, accessChange{kind: kind, team: team.Team, role: team.Role, person: n})
 		})
-		if len(changes) > known {
-			t.compare(before, after)
+		if len(changes) > prevLen {
+			e.recordReduction(before, after)
 		}
 	}
-	if place, people := t.changes.PlaceOfJoined(t.organization); len(people) > 0 {
-		changes = append(changes, accessChange{kind: directory.TeamMemberAdded, team: place.Team, role: place.Role, joined: people})
+	if teamRole, users := e.changes.JoinedTeam(e.organization); len(users) > 0 {
+		changes = append(changes, accessChange{kind: directory.TeamMemberAdded, team: teamRole.Team, role: teamRole.Role, joined: users})
 	}
 	slices.SortStableFunc(changes, accessChange.compare)
 	for len(changes) > 0 {
-		alike := 1
-		for alike < len(changes) && changes[alike].compare(changes[0]) == 0 {
-			alike++
+		runLen := 1
+		for runLen < len(changes) && changes[runLen].compare(changes[0]) == 0 {
+			runLen++
 		}
 		row := &directory.EventRow{Kind: changes[0].kind, ID: directory.ResourceID(changes[0].team), Role: changes[0].role, Roles: changes[0].roles}
 		if changes[0].team != "" {
-			row.Name, row.Reference = t.place(changes[0].team).Name, t.teamReference(changes[0].team)
+			row.Name, row.Reference = e.teamInfo(changes[0].team).Name, e.teamReference(changes[0].team)
 		}
-		people := alike
-		for i := range alike {
-			people += max(0, len(changes[i].joined)-1)
+		size := runLen
+		for i := range runLen {
+			size += max(0, len(changes[i].joined)-1)
 		}
-		row.People = make([]directory.Number, 0, people) // events are kept for long
-		for i := range alike {
+		row.People = make([]directory.Number, 0, size) // events are kept for long
+		for i := range runLen {
 			if changes[i].joined != nil {
 				row.People = append(row.People, changes[i].joined...)
 			} else {
@@ -402,56 +402,56 @@ func (t *telling) access(numbers []directory.Number, after []*state.Person) {
 			}
 		}
 		slices.Sort(row.People)
-		t.add(row)
-		changes = changes[alike:]
+		e.add(row)
+		changes = changes[runLen:]
 	}
 }
 
-// compare notes what somebody has no more.
-func (t *telling) compare(before, after *state.Person) {
+// recordReduction notes what somebody has no more.
+func (e *emitter) recordReduction(before, after *state.Person) {
 	if before.User == nil || after.User == nil || !before.User.Active || !after.User.Active {
 		return
 	}
-	less := Less{Organization: t.organization, User: after.User}
+	reduction := AccessReduction{Organization: e.organization, User: after.User}
 	if before.Role.Rank() > after.Role.Rank() {
-		less.Role = before.Role
+		reduction.Role = before.Role
 	}
 	for _, role := range before.Roles {
 		if !slices.Contains(after.Roles, role) {
-			less.Roles = append(less.Roles, role)
+			reduction.Roles = append(reduction.Roles, role)
 		}
 	}
 	for _, team := range before.Teams {
 		if !slices.ContainsFunc(after.Teams, func(now state.TeamRole) bool { return now.Team == team.Team && now.Role.Rank() >= team.Role.Rank() }) {
-			less.Teams = append(less.Teams, LessTeam{team, t.place(team.Team)})
+			reduction.Teams = append(reduction.Teams, LostTeam{team, e.teamInfo(team.Team)})
 		}
 	}
-	if less.Role != "" || len(less.Roles)+len(less.Teams) > 0 {
-		t.less = append(t.less, less)
+	if reduction.Role != "" || len(reduction.Roles)+len(reduction.Teams) > 0 {
+		e.reductions = append(e.reductions, reduction)
 	}
 }
 
-// place is a team as it is called now, or was if it is gone.
-func (t *telling) place(id directory.TeamID) state.Place {
-	if now := t.organization.PlaceNow(id); now.Exists {
+// teamInfo is a team as it is called now, or was if it is gone.
+func (e *emitter) teamInfo(id directory.TeamID) state.TeamInfo {
+	if now := e.organization.CurrentTeam(id); now.Exists {
 		return now
 	}
-	return t.changes.Teams[id]
+	return e.changes.Teams[id]
 }
 
 // compareTeams tells what is different in two lists, which are sorted.
-func compareTeams(before, after []state.TeamRole, tell func(directory.EventKind, state.TeamRole)) {
+func compareTeams(before, after []state.TeamRole, emit func(directory.EventKind, state.TeamRole)) {
 	for len(before) > 0 || len(after) > 0 {
 		switch {
 		case len(after) == 0 || len(before) > 0 && before[0].Team < after[0].Team:
-			tell(directory.TeamMemberRemoved, state.TeamRole{Team: before[0].Team})
+			emit(directory.TeamMemberRemoved, state.TeamRole{Team: before[0].Team})
 			before = before[1:]
 		case len(before) == 0 || after[0].Team < before[0].Team:
-			tell(directory.TeamMemberAdded, after[0])
+			emit(directory.TeamMemberAdded, after[0])
 			after = after[1:]
 		default:
 			if before[0].Role != after[0].Role {
-				tell(directory.TeamMemberChanged, after[0])
+				emit(directory.TeamMemberChanged, after[0])
 			}
 			before, after = before[1:], after[1:]
 		}

@@ -25,8 +25,8 @@ const (
 
 // Causes of KindUnavailable; no service shows them.
 var (
-	errCut   = errors.New("the test cut the ledger off")
-	errLevel = errors.New("the test wrote what the ledger's level does not know")
+	errUnavailable = errors.New("the test cut the ledger off")
+	errLevel       = errors.New("the test wrote what the ledger's level does not know")
 )
 
 // Ledger is a region of one node without a log. It is a command.Proposer and a state.Viewer for any number of goroutines;
@@ -37,8 +37,8 @@ type Ledger struct {
 	// FSM is the memory itself: what is applied, whether or not the ledger is cut off.
 	FSM *fsm.FSM
 
-	t    testing.TB
-	home state.Identity
+	t        testing.TB
+	identity state.Identity
 
 	mu     sync.Mutex
 	index  uint64 // guarded by mu
@@ -47,37 +47,37 @@ type Ledger struct {
 
 // faults are what a test does to a ledger's callers.
 type faults struct {
-	cut           bool
+	unavailable   bool
 	before, after func(command.Command) error
 }
 
 // New makes an empty ledger of a level; the test fails if it halts.
-func New(t testing.TB, home state.Identity, level uint64) *Ledger {
+func New(t testing.TB, identity state.Identity, level uint64) *Ledger {
 	t.Helper()
-	l := &Ledger{t: t, home: home, FSM: fsm.New(home, func(err error) { t.Errorf("the ledger halted: %v", err) })}
+	l := &Ledger{t: t, identity: identity, FSM: fsm.New(identity, func(err error) { t.Errorf("the ledger halted: %v", err) })}
 	l.Stop(time.Unix(0, 0)) // the ledger's time never goes back, and the test may set any
-	l.Must("", &command.RaiseLevel{Level: level})
+	l.MustApply("", &command.RaiseLevel{Level: level})
 	l.Stop(time.Time{})
 	return l
 }
 
-// Cut has every view and proposal fail with KindUnavailable, as on a node without a leader in reach, or ends that.
-func (l *Ledger) Cut(off bool) {
+// SetUnavailable has every view and proposal fail with KindUnavailable, as on a node without a leader in reach, or ends that.
+func (l *Ledger) SetUnavailable(unavailable bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.faults.cut = off
+	l.faults.unavailable = unavailable
 }
 
-// Before has f asked before each proposal; its error is given instead of applying. nil ends it.
-func (l *Ledger) Before(f func(command.Command) error) {
+// BeforeApply has f asked before each proposal; its error is given instead of applying. nil ends it.
+func (l *Ledger) BeforeApply(f func(command.Command) error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.faults.before = f
 }
 
-// After has f asked after each proposal was applied, refused or not; its error is given instead of the result, which is lost.
+// AfterApply has f asked after each proposal was applied, refused or not; its error is given instead of the result, which is lost.
 // nil ends it.
-func (l *Ledger) After(f func(command.Command) error) {
+func (l *Ledger) AfterApply(f func(command.Command) error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.faults.after = f
@@ -89,8 +89,8 @@ func (l *Ledger) Propose(_ context.Context, c command.Command) (command.Result, 
 	l.mu.Lock()
 	faults := l.faults
 	l.mu.Unlock()
-	if faults.cut {
-		return command.Result{}, unavailable(errCut)
+	if faults.unavailable {
+		return command.Result{}, newUnavailableError(errUnavailable)
 	}
 	if faults.before != nil {
 		if err := faults.before(c); err != nil {
@@ -99,15 +99,15 @@ func (l *Ledger) Propose(_ context.Context, c command.Command) (command.Result, 
 	}
 	result, err := l.apply(c)
 	if faults.after != nil {
-		if lost := faults.after(c); lost != nil {
-			return command.Result{}, lost
+		if hookErr := faults.after(c); hookErr != nil {
+			return command.Result{}, hookErr
 		}
 	}
 	return result, err
 }
 
-// Must writes as the operator, behind everybody's back: it meets neither a cut nor hooks. A refusal ends the test.
-func (l *Ledger) Must(org directory.OrganizationID, p command.Payload) command.Result {
+// MustApply writes as the operator, behind everybody's back: it meets neither a cut nor hooks. A refusal ends the test.
+func (l *Ledger) MustApply(org directory.OrganizationID, p command.Payload) command.Result {
 	l.t.Helper()
 	result, err := l.apply(command.Command{Organization: org, Actor: "operator", Payload: p})
 	if err != nil {
@@ -126,10 +126,10 @@ func (l *Ledger) apply(c command.Command) (command.Result, error) {
 	}
 	encoded, level := c.EncodeWithLevel()
 	if level > l.FSM.View().Level() {
-		return command.Result{}, unavailable(errLevel)
+		return command.Result{}, newUnavailableError(errLevel)
 	}
 	entry := command.Entry{
-		Region: l.home.Region, Cluster: l.home.Cluster, At: directory.Time(now.UnixMicro()), Commands: [][]byte{encoded},
+		Region: l.identity.Region, Cluster: l.identity.Cluster, At: directory.Time(now.UnixMicro()), Commands: [][]byte{encoded},
 	}
 	l.index++
 	applied := l.FSM.Apply(&raft.Log{Index: l.index, Type: raft.LogCommand, Data: entry.Encode()}).(fsm.Applied)
@@ -142,17 +142,17 @@ func (l *Ledger) apply(c command.Command) (command.Result, error) {
 // View implements state.Viewer. All that was applied is confirmed; a seq that was not yet is waited for.
 func (l *Ledger) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	l.mu.Lock()
-	cut := l.faults.cut
+	cut := l.faults.unavailable
 	l.mu.Unlock()
 	if cut {
-		return nil, unavailable(errCut)
+		return nil, newUnavailableError(errUnavailable)
 	}
 	if err := l.FSM.WaitSeq(ctx, f.Seq()); err != nil {
-		return nil, unavailable(err)
+		return nil, newUnavailableError(err)
 	}
 	return l.FSM.View(), nil
 }
 
-func unavailable(cause error) error {
+func newUnavailableError(cause error) error {
 	return directory.Unavailable(RetryAfter, cause, "the ledger is out of reach")
 }

@@ -12,7 +12,7 @@ func AccessSettings(f wire.Fields, s *directory.AccessSettings) {
 	f.Bool(&s.OwnerByGroup)
 	accessRules(f, &s.Auto)
 	accessRules(f, &s.Manual)
-	f.Part(func(f wire.Fields) {
+	f.Nested(func(f wire.Fields) {
 		wire.Uint(f, &s.Guard.People)
 		wire.Uint(f, &s.Guard.Percent)
 		wire.Int(f, &s.Guard.Window)
@@ -20,7 +20,7 @@ func AccessSettings(f wire.Fields, s *directory.AccessSettings) {
 }
 
 func accessRules(f wire.Fields, r *directory.AccessRules) {
-	f.Part(func(f wire.Fields) {
+	f.Nested(func(f wire.Fields) {
 		wire.Text(f, &r.DefaultRole)
 		wire.List(f, &r.Roles, func(f wire.Fields, m *directory.GroupRole) {
 			wire.Text(f, &m.Group)

@@ -52,5 +52,5 @@ func Provider(f wire.Fields, p *directory.Provider) {
 func providerCopy(f wire.Fields, c *directory.ProviderCopy) {
 	wire.Text(f, &c.Text)
 	wire.Int(f, &c.Fetched)
-	wire.Int(f, &c.Life)
+	wire.Int(f, &c.TTL)
 }

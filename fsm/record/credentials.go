@@ -21,7 +21,7 @@ func Credentials(f wire.Fields, c *directory.Credentials) {
 		wire.Int(f, &p.LastUsed)
 	})
 	wire.List(f, &c.Recovery, func(f wire.Fields, hash *directory.Hash) { f.Fixed(hash[:]) })
-	wire.List(f, &c.Links, func(f wire.Fields, link *directory.SetupLink) {
+	wire.List(f, &c.Links, func(f wire.Fields, link *directory.EnrollmentLink) {
 		f.Fixed(link.Hash[:])
 		wire.Int(f, &link.Expires)
 	})

@@ -17,11 +17,11 @@ func FormerGroup(f wire.Fields, g *directory.FormerGroup) {
 	wire.Int(f, &g.Group.Created)
 	wire.Int(f, &g.Deleted)
 	wire.Uint(f, &g.Successor)
-	f.Bool(&g.Stands)
+	f.Bool(&g.InUse)
 }
 
-// Staged carries a directory.StagedChange.
-func Staged(f wire.Fields, c *directory.StagedChange) {
+// StagedChange carries a directory.StagedChange.
+func StagedChange(f wire.Fields, c *directory.StagedChange) {
 	f.Fixed(c.ID[:])
 	wire.Text(f, &c.Organization)
 	wire.Int(f, &c.Expires)

@@ -10,7 +10,7 @@ func Imported(f wire.Fields, i *directory.Imported) {
 	wire.Text(f, &i.ID)
 	f.Bool(&i.Group)
 	wire.Text(f, &i.SCIMID)
-	f.Bool(&i.Waits)
+	f.Bool(&i.AwaitsProvisioning)
 	f.Later(wire.TenthLevel, func(f wire.Fields) { wire.Text(f, &i.UnverifiedEmail) })
 }
 

@@ -6,7 +6,7 @@ import (
 )
 
 func Cluster(f wire.Fields, c *directory.Cluster) {
-	f.Part(func(f wire.Fields) {
+	f.Nested(func(f wire.Fields) {
 		wire.Text(f, &c.Region.ID)
 		wire.Text(f, &c.Region.Name)
 		wire.Text(f, &c.Region.URL)
@@ -44,8 +44,8 @@ func Tombstone(f wire.Fields, t *directory.Tombstone) {
 	wire.Int(f, &t.Discarded)
 	f.Bool(&t.Suspended)
 	wire.Uint(f, &t.Next)
-	wire.Steps(f, &t.Active)
-	wire.Steps(f, &t.Inactive)
+	wire.Deltas(f, &t.Active)
+	wire.Deltas(f, &t.Inactive)
 	wire.List(f, &t.Credentials, func(f wire.Fields, hash *directory.Hash) { f.Fixed(hash[:]) })
 	f.Later(wire.TenthLevel, func(f wire.Fields) {
 		wire.Text(f, &t.Copy)

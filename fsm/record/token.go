@@ -44,7 +44,7 @@ func Key(f wire.Fields, k *directory.Key) {
 
 // KeyFields carries what is chosen about a key.
 func KeyFields(f wire.Fields, k *directory.KeyFields) {
-	f.Part(func(f wire.Fields) {
+	f.Nested(func(f wire.Fields) {
 		wire.Text(f, &k.Name)
 		wire.Text(f, &k.Hint)
 		wire.Texts(f, &k.Rights)

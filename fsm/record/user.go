@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-func RootMove(f wire.Fields, m *directory.RootMove) {
+func RootEmailChange(f wire.Fields, m *directory.RootEmailChange) {
 	wire.Uint(f, &m.Seq)
 	wire.Text(f, &m.From)
 	wire.Int(f, &m.At)
@@ -28,31 +28,31 @@ func inlineUser(f wire.Fields, u *directory.User) {
 	wire.Text(f, &u.DisplayName)
 	wire.Texts(f, &u.Emails)
 	var document string
-	if f.Reads() {
+	if f.IsReading() {
 		wire.Text(f, &document)
 	} else {
-		f.Appended(u.Attributes.Len(), u.Attributes.Append)
+		f.WriteTextFunc(u.Attributes.Len(), u.Attributes.Append)
 	}
 	wire.Int(f, &u.Created)
 	wire.Int(f, &u.Modified)
 	wire.Uint(f, &u.Version)
-	if f.Reads() {
-		u.Keep(document)
+	if f.IsReading() {
+		u.SetDocument(document)
 	}
 }
 
-// Deleted carries a directory.DeletedUser.
-func Deleted(f wire.Fields, deleted *directory.DeletedUser) {
+// DeletedUser carries a directory.DeletedUser.
+func DeletedUser(f wire.Fields, deleted *directory.DeletedUser) {
 	wire.Text(f, &deleted.Organization)
 	wire.Uints(f, &deleted.Groups)
 	wire.Uint(f, &deleted.Seq)
 	wire.Int(f, &deleted.Deleted)
 	wire.Int(f, &deleted.Expires)
 	wire.Text(f, &deleted.Actor)
-	if f.Reads() {
+	if f.IsReading() {
 		deleted.User = new(directory.User)
 	}
-	f.Part(func(f wire.Fields) { User(f, deleted.User) })
+	f.Nested(func(f wire.Fields) { User(f, deleted.User) })
 }
 
 func Invitation(f wire.Fields, i *directory.Invitation) {

@@ -17,7 +17,7 @@ func Webhook(f wire.Fields, w *directory.Webhook) {
 	wire.Uint(f, &w.Version)
 	EventPosition(f, &w.Cursor)
 	wire.Int(f, &w.Failing)
-	f.Bool(&w.Told)
+	f.Bool(&w.Notified)
 	wire.List(f, &w.Deliveries, Delivery)
 	f.Later(wire.SixthLevel, func(f wire.Fields) {
 		wire.Int(f, &w.Gone)
@@ -27,7 +27,7 @@ func Webhook(f wire.Fields, w *directory.Webhook) {
 
 // WebhookFields carries what is chosen about a webhook.
 func WebhookFields(f wire.Fields, w *directory.WebhookFields) {
-	f.Part(func(f wire.Fields) {
+	f.Nested(func(f wire.Fields) {
 		wire.Text(f, &w.Name)
 		wire.Text(f, &w.URL)
 		wire.Texts(f, &w.Types)

@@ -12,13 +12,13 @@ import (
 
 // teams are those that are kept.
 var (
-	teams = declare(table[*directory.Team]{
+	teams = declareTable(table[*directory.Team]{
 		frame: frameTeam, fields: record.Team,
 		order:   func(a, b *directory.Team) bool { return a.ID < b.ID },
 		indexes: []*index[*directory.Team]{teamsByName},
 		version: func(t *directory.Team) uint64 { return t.Version },
 
-		impersonal: "It has the names of teams.",
+		nothingToErase: "It has the names of teams.",
 	})
 	teamsByName = &index[*directory.Team]{less: func(a, b *directory.Team) bool {
 		return a.NameKey < b.NameKey || a.NameKey == b.NameKey && a.ID < b.ID
@@ -27,9 +27,9 @@ var (
 
 // access is what an organization decided about groups.
 type access struct {
-	rules  *directory.Rules            // of the newest settings; never nil
-	before []*directory.AccessSettings // that may be put back, oldest first
-	groups tree.Of[teamRow]            // those of identity providers, by the team that each would make
+	rules   *directory.Rules            // of the newest settings; never nil
+	history []*directory.AccessSettings // that may be put back, oldest first
+	groups  tree.Of[teamRow]            // those of identity providers, by the team that each would make
 }
 
 type teamRow struct {
@@ -48,36 +48,36 @@ func newAccess(level uint64) access {
 // Rules returns the organization's access settings, ready for directory.Derive.
 func (o *Organization) Rules() *directory.Rules { return o.access.rules }
 
-// AccessBefore returns the settings that may be put back, oldest first.
-func (o *Organization) AccessBefore() []*directory.AccessSettings { return o.access.before }
+// AccessHistory returns the settings that may be put back, oldest first.
+func (o *Organization) AccessHistory() []*directory.AccessSettings { return o.access.history }
 
 // Access returns what a person may do at now.
 func (o *Organization) Access(user *directory.User, now directory.Time) directory.Access {
 	return directory.Derive(o.access.rules, o, user, now)
 }
 
-// ShutsOut reports whether a person cannot sign in because the organization is suspended. Its owners can, to the console.
-func (o *Organization) ShutsOut(user *directory.User, now directory.Time) bool {
+// IsLockedOut reports whether a person cannot sign in because the organization is suspended. Its owners can, to the console.
+func (o *Organization) IsLockedOut(user *directory.User, now directory.Time) bool {
 	return o.record.Suspended && o.Access(user, now).Role != directory.RoleOwner
 }
 
-// KeptTeam finds a team that was made by hand or has members by hand.
-func (o *Organization) KeptTeam(id directory.TeamID) (*directory.Team, bool) {
+// StoredTeam finds a team that was made by hand or has members by hand.
+func (o *Organization) StoredTeam(id directory.TeamID) (*directory.Team, bool) {
 	return teams.get(o, &directory.Team{ID: id})
 }
 
-// KeptTeamsNamed iterates over those with a folded name.
-func (o *Organization) KeptTeamsNamed(key string) iter.Seq[*directory.Team] {
-	return tree.While(tree.From(teams.by(o, teamsByName), &directory.Team{NameKey: key}), func(t *directory.Team) bool { return t.NameKey == key })
+// StoredTeamsByName iterates over those with a folded name.
+func (o *Organization) StoredTeamsByName(key string) iter.Seq[*directory.Team] {
+	return tree.While(tree.From(teams.byIndex(o, teamsByName), &directory.Team{NameKey: key}), func(t *directory.Team) bool { return t.NameKey == key })
 }
 
-// KeptTeamsFromName iterates over them by name, from the first whose folded name is not before key.
-func (o *Organization) KeptTeamsFromName(key string) iter.Seq[*directory.Team] {
-	return tree.From(teams.by(o, teamsByName), &directory.Team{NameKey: key})
+// StoredTeamsFromName iterates over them by name, from the first whose folded name is not before key.
+func (o *Organization) StoredTeamsFromName(key string) iter.Seq[*directory.Team] {
+	return tree.From(teams.byIndex(o, teamsByName), &directory.Team{NameKey: key})
 }
 
-// KeptTeamCount counts them.
-func (o *Organization) KeptTeamCount() int { return teams.Count(o) }
+// StoredTeamCount counts them.
+func (o *Organization) StoredTeamCount() int { return teams.Count(o) }
 
 // GroupOfTeam finds the group that makes a team, or would in Auto mode; it may be a deleted one that stands.
 func (o *Organization) GroupOfTeam(id directory.TeamID) (*directory.Group, bool) {
@@ -85,7 +85,7 @@ func (o *Organization) GroupOfTeam(id directory.TeamID) (*directory.Group, bool)
 	if !ok {
 		return nil, false
 	}
-	return o.GroupInPlace(row.group)
+	return o.ResolveGroup(row.group)
 }
 
 // GroupByOrigin finds the group that mappings call by this id.
@@ -95,20 +95,20 @@ func (o *Organization) GroupByOrigin(origin directory.ResourceID) (*directory.Gr
 
 // PutAccess puts settings in force and keeps those before them.
 func (o *Organization) PutAccess(settings *directory.AccessSettings) {
-	o.touchEverybody()
-	before := o.access.before[max(0, len(o.access.before)+1-directory.MaxAccessVersions):]
-	o.access.before = append(slices.Clone(before), o.access.rules.Settings())
+	o.touchAllUsersAndTeams()
+	history := o.access.history[max(0, len(o.access.history)+1-directory.MaxAccessVersions):]
+	o.access.history = append(slices.Clone(history), o.access.rules.Settings())
 	o.access.rules = directory.NewRules(settings)
 }
 
 // ResetAccess is PutAccess without earlier versions.
 func (o *Organization) ResetAccess(settings *directory.AccessSettings) {
 	o.PutAccess(settings)
-	o.access.before = nil
+	o.access.history = nil
 }
 
-// RaiseAccess ends what WithConverted is for.
-func (o *Organization) RaiseAccess() {
+// UpgradeAccess ends what WithConverted is for.
+func (o *Organization) UpgradeAccess() {
 	o.access.rules = directory.NewRules(o.access.rules.Settings())
 }
 
@@ -123,10 +123,10 @@ func (s *State) DeleteTeam(o *Organization, team *directory.Team) {
 	for _, grant := range slices.Collect(o.GrantsIn(team.ID)) {
 		s.dropGrant(o, grant)
 	}
-	o.forgetTeam(team)
+	o.removeTeam(team)
 }
 
-func (o *Organization) forgetTeam(team *directory.Team) {
+func (o *Organization) removeTeam(team *directory.Team) {
 	o.touchTeam(team.ID)
 	teams.Delete(o, team)
 }
@@ -134,9 +134,9 @@ func (o *Organization) forgetTeam(team *directory.Team) {
 // ReleaseTeam forgets what is kept of a team that a group makes, unless somebody is in it by hand or groups lead to it in Manual mode.
 // Overrides stay: they are about those whom the group puts there.
 func (o *Organization) ReleaseTeam(id directory.TeamID) {
-	team, kept := o.KeptTeam(id)
+	team, stored := o.StoredTeam(id)
 	group, ok := o.GroupOfTeam(id)
-	if !kept || !ok || !o.access.rules.Makes(group) || o.access.rules.Settings().LeadTo(id) {
+	if !stored || !ok || !o.access.rules.HasAutoTeam(group) || o.access.rules.Settings().MapsToTeam(id) {
 		return
 	}
 	for grant := range o.GrantsIn(id) {
@@ -144,7 +144,7 @@ func (o *Organization) ReleaseTeam(id directory.TeamID) {
 			return
 		}
 	}
-	o.forgetTeam(team)
+	o.removeTeam(team)
 }
 
 // HasRole reports whether a role is built in, or one of the operator's.
@@ -153,27 +153,27 @@ func (t *tables) HasRole(id directory.RoleID) bool {
 	return ok || id.Rank() > 0
 }
 
-func (c *checker) access(v *View, o *Organization) {
-	c.grants(v, o)
+func (c *checker) checkAccess(v *View, o *Organization) {
+	c.checkGrants(v, o)
 	settings := o.access.rules.Settings()
 	for _, mapping := range slices.Concat(settings.Auto.Roles, settings.Manual.Roles) {
-		c.holds(v.HasRole(mapping.Role), "group %s leads to role %q, which is not there", mapping.Group, mapping.Role)
+		c.assert(v.HasRole(mapping.Role), "group %s leads to role %q, which is not there", mapping.Group, mapping.Role)
 	}
 	for _, mapping := range settings.Manual.Teams {
-		_, kept := o.KeptTeam(mapping.Team)
-		c.holds(kept, "group %s leads to team %s, which is not kept", mapping.Group, mapping.Team)
+		_, stored := o.StoredTeam(mapping.Team)
+		c.assert(stored, "group %s leads to team %s, which is not kept", mapping.Group, mapping.Team)
 	}
-	for _, old := range o.access.before {
-		c.holds(old.Version < settings.Version, "access settings of version %d came before those of version %d", old.Version, settings.Version)
+	for _, old := range o.access.history {
+		c.assert(old.Version < settings.Version, "access settings of version %d came before those of version %d", old.Version, settings.Version)
 	}
-	c.holds(settings.Version <= v.seq && len(o.access.before) <= directory.MaxAccessVersions, "the access settings are of the future, or too many")
+	c.assert(settings.Version <= v.seq && len(o.access.history) <= directory.MaxAccessVersions, "the access settings are of the future, or too many")
 	groups := 0
 	for group := range o.AllGroups() {
 		if group.Source == directory.SourceSCIM {
 			groups++
 			found, ok := o.GroupByOrigin(group.Origin())
-			c.holds(ok && found == group, "the team of group %s leads to another group or none", group.ID)
+			c.assert(ok && found == group, "the team of group %s leads to another group or none", group.ID)
 		}
 	}
-	c.equal("groups by team", o.access.groups.Len(), groups+formerGroups.by(o, formerByName).Len())
+	c.assertCount("groups by team", o.access.groups.Len(), groups+formerGroups.byIndex(o, formerByName).Len())
 }

@@ -21,34 +21,34 @@ const (
 	WithTokens                     // which name their region
 	WithPasskeys                   // which work at one host
 
-	Whole = WithRecords | WithTokens | WithPasskeys
+	FullScope = WithRecords | WithTokens | WithPasskeys
 )
 
-// scopes lists the frames that are not WithRecords. So a new table moves with its organization, and is in no copy for tests.
-var scopes = map[byte]Scope{
+// frameScopes lists the frames that are not WithRecords. So a new table moves with its organization, and is in no copy for tests.
+var frameScopes = map[byte]Scope{
 	frameOrganization: 0, frameUser: 0, frameGroup: 0, frameTeam: 0, frameGrant: 0, frameAccess: 0,
 	frameToken: WithTokens, frameSCIMClient: WithTokens, frameKey: WithTokens,
 	frameCredentials: WithPasskeys,
 }
 
-func (s Scope) has(frame byte) bool {
-	needs, listed := scopes[frame]
+func (s Scope) includes(frame byte) bool {
+	required, listed := frameScopes[frame]
 	if !listed {
-		needs = WithRecords
+		required = WithRecords
 	}
-	return s&needs == needs
+	return s&required == required
 }
 
 // Archive streams an organization of the view to w.
 func (v *View) Archive(w io.Writer, o *Organization, scope Scope) error {
-	return v.frames(w, func(f frameWriter) {
+	return v.writeFrames(w, func(f frameWriter) {
 		for _, p := range organizationParts {
-			if scope.has(p.tag()) {
+			if scope.includes(p.tag()) {
 				p.snapshot(f, o)
 			}
 		}
 		for t := range tablesIn(regionParts) {
-			if scope.has(t.tag()) {
+			if scope.includes(t.tag()) {
 				t.archive(f, v, o.record.ID)
 			}
 		}
@@ -58,7 +58,7 @@ func (v *View) Archive(w io.Writer, o *Organization, scope Scope) error {
 // Arrival is an organization that was read from an archive, and is in no ledger yet.
 type Arrival struct {
 	*Organization
-	around *State
+	archiveState *State
 }
 
 // maxArchiveSeq keeps an archive from using up the seqs of a ledger; above it they would not fit a number in JSON.
@@ -77,10 +77,10 @@ func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*A
 	return &Arrival{o, l.state}, nil
 }
 
-// Clashes reports whether another organization has a token, key, passkey, client or connection of one that arrives.
-func (s *State) Clashes(a *Arrival) bool {
-	for t, at := range a.tables {
-		if t.clashes(s, at, a.record.ID) {
+// HasConflict reports whether another organization has a token, key, passkey, client or connection of one that arrives.
+func (s *State) HasConflict(a *Arrival) bool {
+	for t, st := range a.tables {
+		if t.hasConflict(s, st, a.record.ID) {
 			return true
 		}
 	}
@@ -88,14 +88,14 @@ func (s *State) Clashes(a *Arrival) bool {
 }
 
 // tables yields each table with the place of its records.
-func (a *Arrival) tables(yield func(kept, place) bool) {
+func (a *Arrival) tables(yield func(anyTable, store) bool) {
 	for t := range tablesIn(organizationParts) {
 		if !yield(t, a.Organization) {
 			return
 		}
 	}
 	for t := range tablesIn(regionParts) {
-		if !yield(t, a.around) {
+		if !yield(t, a.archiveState) {
 			return
 		}
 	}
@@ -105,12 +105,12 @@ func (a *Arrival) tables(yield func(kept, place) bool) {
 // are kept, so the ledger goes on behind them.
 func (s *State) Adopt(a *Arrival) (seq uint64) {
 	o, id := a.Organization, a.record.ID
-	s.seq = max(s.seq, a.around.seq+1)
-	s.abandon(id)
+	s.seq = max(s.seq, a.archiveState.seq+1)
+	s.deleteFromRegionTables(id)
 	s.DropParts(id)
-	o.spanning, o.feed = &s.records, newFeed()
-	for t, at := range a.tables {
-		t.adopt(s, at, id)
+	o.parentSets, o.feed = &s.sets, newFeed()
+	for t, st := range a.tables {
+		t.adopt(s, st, id)
 	}
 	s.touched[id] = o
 	s.PutOrganization(o.record)
@@ -120,19 +120,19 @@ func (s *State) Adopt(a *Arrival) (seq uint64) {
 
 // CheckOrganization is Check for one organization.
 func (v *View) CheckOrganization(o *Organization) error {
-	c := checker{spanning: make(map[any]int)}
-	c.organization(v, o)
+	c := checker{regionWideCounts: make(map[any]int)}
+	c.checkOrganization(v, o)
 	return c.err
 }
 
-// of iterates over the records at a place that belong to an organization.
-func (t *table[P]) of(at place, id directory.OrganizationID) iter.Seq[P] {
-	_, all := at.(*Organization)
+// ofOrganization iterates over the records at a place that belong to an organization.
+func (t *table[P]) ofOrganization(st store, id directory.OrganizationID) iter.Seq[P] {
+	_, all := st.(*Organization)
 	return func(yield func(P) bool) {
 		if !all && t.organization == nil {
 			return
 		}
-		for record := range t.all(at) {
+		for record := range t.all(st) {
 			if (all || t.organization(record) == id) && !yield(record) {
 				return
 			}
@@ -140,19 +140,19 @@ func (t *table[P]) of(at place, id directory.OrganizationID) iter.Seq[P] {
 	}
 }
 
-func (t *table[P]) archive(f frameWriter, at place, id directory.OrganizationID) {
-	t.frames(f, t.of(at, id))
+func (t *table[P]) archive(f frameWriter, st store, id directory.OrganizationID) {
+	t.writeFrames(f, t.ofOrganization(st, id))
 }
 
-// clashes reports whether the region finds another organization's record where it would have to find one of these.
-func (t *table[P]) clashes(s *State, at place, id directory.OrganizationID) bool {
-	if !t.spans() {
+// hasConflict reports whether the region finds another organization's record where it would have to find one of these.
+func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) bool {
+	if !t.hasRegionWideIndex() {
 		return false
 	}
-	theirs := func(found P, ok bool) bool { return ok && t.organization(found) != id }
-	for record := range t.of(at, id) {
-		if slices.ContainsFunc(t.indexes, func(x *index[P]) bool { return x.spans && theirs(t.by(s, x).Get(record)) }) ||
-			t.hashes != nil && slices.ContainsFunc(t.hashes(record), func(hash directory.Hash) bool { return theirs(t.find(s, hash)) }) {
+	isForeign := func(found P, ok bool) bool { return ok && t.organization(found) != id }
+	for record := range t.ofOrganization(st, id) {
+		if slices.ContainsFunc(t.indexes, func(x *index[P]) bool { return x.regionWide && isForeign(t.byIndex(s, x).Get(record)) }) ||
+			t.hashes != nil && slices.ContainsFunc(t.hashes(record), func(hash directory.Hash) bool { return isForeign(t.getByHash(s, hash)) }) {
 			return true
 		}
 	}
@@ -160,14 +160,14 @@ func (t *table[P]) clashes(s *State, at place, id directory.OrganizationID) bool
 }
 
 // adopt lets the region find an organization's records. Whatever else an archive brings stays out.
-func (t *table[P]) adopt(s *State, from place, id directory.OrganizationID) {
-	to := writer(s)
-	if o, own := from.(*Organization); own {
-		if to = o; !t.spans() {
+func (t *table[P]) adopt(s *State, from store, id directory.OrganizationID) {
+	to := writableStore(s)
+	if o, isOrganization := from.(*Organization); isOrganization {
+		if to = o; !t.hasRegionWideIndex() {
 			return
 		}
 	}
-	for _, record := range slices.Collect(t.of(from, id)) {
+	for _, record := range slices.Collect(t.ofOrganization(from, id)) {
 		t.Put(to, record)
 	}
 }

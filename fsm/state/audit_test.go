@@ -7,21 +7,21 @@ import (
 )
 
 // However many organizations are deleted, the region's log still has who changed its settings.
-func TestAppendRegionAudit_keepsTheOthers(t *testing.T) {
-	s := New(home)
+func TestAppendRegionAudit_deletionsDoNotEvictOtherRows(t *testing.T) {
+	s := New(testIdentity)
 	settings := &directory.AuditRow{Seq: 1, Event: "settings.changed"}
 	s.AppendRegionAudit(settings)
 	for i := range directory.MaxRegionAudit + 5 {
 		s.AppendRegionAudit(&directory.AuditRow{Seq: uint64(i) + 2, Event: directory.AuditOrganizationDeleted, Organization: "acme"})
 	}
 	s.AppendRegionAudit(&directory.AuditRow{Seq: 1 << 20, Event: "role.changed"})
-	var kept []string
+	var remaining []string
 	for row := range s.Publish().RegionAuditFrom(0) {
 		if row.Organization == "" {
-			kept = append(kept, row.Event)
+			remaining = append(remaining, row.Event)
 		}
 	}
-	if len(kept) != 2 || kept[0] != settings.Event {
-		t.Errorf("of all else there is left %q", kept)
+	if len(remaining) != 2 || remaining[0] != settings.Event {
+		t.Errorf("of all else there is left %q", remaining)
 	}
 }

@@ -6,12 +6,12 @@ import (
 )
 
 // Brands has one record of an organization, or none.
-var Brands = declare(table[*directory.Brand]{
+var Brands = declareTable(table[*directory.Brand]{
 	frame: frameBrand, fields: record.Brand,
 	order:   func(_, _ *directory.Brand) bool { return false },
 	version: func(b *directory.Brand) uint64 { return b.Version },
 
-	impersonal: "It has settings of the organization.",
+	nothingToErase: "It has settings of the organization.",
 })
 
 // Brand returns the organization's brand, which is the zero value where it has none.

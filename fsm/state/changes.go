@@ -15,18 +15,18 @@ type Changes struct {
 	Groups   map[directory.Number]*directory.Group // nil: there was none
 	Members  map[Member]bool                       // whether it was one
 	Joined   Joined
-	Teams    map[directory.TeamID]Place
+	Teams    map[directory.TeamID]TeamInfo
 	Sessions []*directory.Session // that ended
 	// Connections are those that were put or deleted. nil: there was none.
-	Connections map[directory.ConnectionID]*directory.Connection
-	Erased      []*directory.User
-	Forgotten   map[directory.ResourceID]string // the reference ids that the erased had
-	Retold      []*directory.User               // who are shown otherwise, although their records are the same
+	Connections      map[directory.ConnectionID]*directory.Connection
+	Erased           []*directory.User
+	ErasedReferences map[directory.ResourceID]string // the reference ids that the erased had
+	Republished      []*directory.User               // who are shown otherwise, although their records are the same
 
-	Touched bool                    // the organization's own record
-	Record  *directory.Organization // nil: there was none
+	RecordChanged bool                    // the organization's own record
+	Record        *directory.Organization // nil: there was none
 
-	room directory.Room
+	deriveBuffer directory.Deriver
 }
 
 // Joined are people who came into a group from which nothing follows but a place in its own team. What they may do is not derived for that:
@@ -61,8 +61,8 @@ type TeamRole struct {
 	Role directory.RoleID
 }
 
-// Place is a team, or none.
-type Place struct {
+// TeamInfo is a team, or none.
+type TeamInfo struct {
 	Name      string
 	Key       string // of the name
 	Reference string
@@ -71,8 +71,8 @@ type Place struct {
 
 // reset forgets everything. What a usual command needs is kept for the next one.
 func (c *Changes) reset() {
-	const usual = 64
-	if len(c.People)+len(c.Members)+len(c.Joined.Members) > usual {
+	const maxReused = 64
+	if len(c.People)+len(c.Members)+len(c.Joined.Members) > maxReused {
 		*c = Changes{}
 		return
 	}
@@ -81,75 +81,75 @@ func (c *Changes) reset() {
 	clear(c.Members)
 	clear(c.Teams)
 	*c = Changes{
-		People: c.People, Groups: c.Groups, Members: c.Members, Teams: c.Teams, Joined: Joined{Members: c.Joined.Members[:0]}, room: c.room,
+		People: c.People, Groups: c.Groups, Members: c.Members, Teams: c.Teams, Joined: Joined{Members: c.Joined.Members[:0]}, deriveBuffer: c.deriveBuffer,
 	}
 }
 
-// once notes how something is before it changes for the first time.
-func once[K comparable, V any](of *map[K]V, key K, before func() V) {
-	if _, known := (*of)[key]; known {
+// saveOnce notes how something is before it changes for the first time.
+func saveOnce[K comparable, V any](m *map[K]V, key K, before func() V) {
+	if _, known := (*m)[key]; known {
 		return
 	}
-	if *of == nil {
-		*of = make(map[K]V)
+	if *m == nil {
+		*m = make(map[K]V)
 	}
-	(*of)[key] = before()
+	(*m)[key] = before()
 }
 
-func (c *Changes) empty() bool {
-	return len(c.Joined.Members)+len(c.People)+len(c.Groups)+len(c.Members)+len(c.Teams)+len(c.Sessions)+len(c.Erased)+len(c.Retold)+len(c.Connections) == 0 && !c.Touched
+func (c *Changes) isEmpty() bool {
+	return len(c.Joined.Members)+len(c.People)+len(c.Groups)+len(c.Members)+len(c.Teams)+len(c.Sessions)+len(c.Erased)+len(c.Republished)+len(c.Connections) == 0 && !c.RecordChanged
 }
 
-var nobody = new(Person) // never changes
+var noPerson = new(Person) // never changes
 
-// PersonNow derives what applications see of a person. What has an end counts until it is swept, so that the end is a change.
-func (c *Changes) PersonNow(o *Organization, n directory.Number) *Person {
+// CurrentPerson derives what applications see of a person. What has an end counts until it is swept, so that the end is a change.
+func (c *Changes) CurrentPerson(o *Organization, n directory.Number) *Person {
 	user, ok := o.UserByNumber(n)
 	if !ok {
-		return nobody
+		return noPerson
 	}
-	access := c.room.Derive(o.access.rules, o, user, 0)
-	now := &Person{User: user, Phone: o.OwnPhone(n), Role: access.Role, Roles: append([]directory.RoleID(nil), access.Roles...)}
-	now.Reference = o.ReferenceID(directory.OfUser, string(user.ID))
+	access := c.deriveBuffer.Derive(o.access.rules, o, user, 0)
+	person := &Person{User: user, Phone: o.StoredPhone(n), Role: access.Role, Roles: append([]directory.RoleID(nil), access.Roles...)}
+	person.Reference = o.ReferenceID(directory.ReferenceUser, string(user.ID))
 	if len(access.Teams) > 0 {
-		now.Teams = make([]TeamRole, len(access.Teams))
+		person.Teams = make([]TeamRole, len(access.Teams))
 	}
 	for i, team := range access.Teams {
-		now.Teams[i] = TeamRole{team.ID, team.Role}
+		person.Teams[i] = TeamRole{team.ID, team.Role}
 	}
-	slices.SortFunc(now.Teams, func(a, b TeamRole) int { return cmp.Compare(a.Team, b.Team) })
-	return now
+	slices.SortFunc(person.Teams, func(a, b TeamRole) int { return cmp.Compare(a.Team, b.Team) })
+	return person
 }
 
-// PlaceNow returns a team as it is called now.
-func (o *Organization) PlaceNow(id directory.TeamID) Place {
-	team, kept := o.KeptTeam(id)
-	if group, ok := o.GroupOfTeam(id); ok && o.access.rules.Makes(group) {
-		return Place{group.DisplayName, group.DisplayNameKey, o.ReferenceID(directory.OfTeam, string(id)), true}
+// CurrentTeam returns a team as it is called now.
+func (o *Organization) CurrentTeam(id directory.TeamID) TeamInfo {
+	team, stored := o.StoredTeam(id)
+	if group, ok := o.GroupOfTeam(id); ok && o.access.rules.HasAutoTeam(group) {
+		return TeamInfo{group.DisplayName, group.DisplayNameKey, o.ReferenceID(directory.ReferenceTeam, string(id)), true}
 	}
-	if !kept {
-		return Place{}
+	if !stored {
+		return TeamInfo{}
 	}
-	return Place{team.Name, team.NameKey, o.ReferenceID(directory.OfTeam, string(id)), true}
+	return TeamInfo{team.Name, team.NameKey, o.ReferenceID(directory.ReferenceTeam, string(id)), true}
 }
 
 // touchPerson is called before a person's record or access may change.
 func (o *Organization) touchPerson(n directory.Number) {
 	if o.changes != nil {
-		once(&o.changes.People, n, func() *Person { return o.changes.before(o, n) })
+		saveOnce(&o.changes.People, n, func() *Person { return o.changes.previousPerson(o, n) })
 	}
 }
 
-// before derives somebody before anything but their joining a group has changed.
-func (c *Changes) before(o *Organization, n directory.Number) *Person {
-	person := c.PersonNow(o, n)
-	if group, there := o.GroupByNumber(c.Joined.Group); there && c.Joined.Has(group.Number, n) {
+// previousPerson derives somebody before anything but their joining a group has changed.
+func (c *Changes) previousPerson(o *Organization, n directory.Number) *Person {
+	person := c.CurrentPerson(o, n)
+	if group, ok := o.GroupByNumber(c.Joined.Group); ok && c.Joined.Has(group.Number, n) {
 		person.Teams = slices.DeleteFunc(person.Teams, func(t TeamRole) bool { return t.Team == group.Team })
 	}
 	return person
 }
 
-func (o *Organization) touchEverybody() {
+func (o *Organization) touchAllUsersAndTeams() {
 	if o.changes == nil {
 		return
 	}
@@ -164,7 +164,7 @@ func (o *Organization) touchEverybody() {
 // touchTeam is called before a team appears, is renamed, or goes.
 func (o *Organization) touchTeam(id directory.TeamID) {
 	if o.changes != nil && id != "" {
-		once(&o.changes.Teams, id, func() Place { return o.PlaceNow(id) })
+		saveOnce(&o.changes.Teams, id, func() TeamInfo { return o.CurrentTeam(id) })
 	}
 }
 
@@ -174,13 +174,13 @@ func (o *Organization) touchGroup(old, next *directory.Group) {
 		return
 	}
 	group := cmp.Or(next, old)
-	once(&o.changes.Groups, group.Number, func() *directory.Group { return old })
+	saveOnce(&o.changes.Groups, group.Number, func() *directory.Group { return old })
 	o.touchTeam(group.Team)
-	if old != nil && next != nil && o.access.rules.Makes(old) != o.access.rules.Makes(next) {
+	if old != nil && next != nil && o.access.rules.HasAutoTeam(old) != o.access.rules.HasAutoTeam(next) {
 		for member := range o.MembersOf(group.Number) {
 			o.touchPerson(member)
 		}
-		for member := range o.RestoredIn(group.Number, 0) {
+		for member := range o.RestoredMembers(group.Number, 0) {
 			o.touchPerson(member)
 		}
 	}
@@ -189,13 +189,13 @@ func (o *Organization) touchGroup(old, next *directory.Group) {
 // touchMember is called before somebody comes into a group or leaves it.
 func (o *Organization) touchMember(group, member directory.Number) {
 	if o.changes != nil {
-		once(&o.changes.Members, Member{group, member}, func() bool { return o.IsMember(group, member) && !o.changes.Joined.Has(group, member) })
+		saveOnce(&o.changes.Members, Member{group, member}, func() bool { return o.IsMember(group, member) && !o.changes.Joined.Has(group, member) })
 		o.touchPerson(member)
 	}
 }
 
-// mayJoin reports whether a member who comes into a group can be one of the Joined.
-func (o *Organization) mayJoin(group, member directory.Number) bool {
+// canRecordAsJoined reports whether a member who comes into a group can be one of the Joined.
+func (o *Organization) canRecordAsJoined(group, member directory.Number) bool {
 	if o.changes == nil {
 		return true
 	}
@@ -206,11 +206,11 @@ func (o *Organization) mayJoin(group, member directory.Number) bool {
 	if last := len(joined.Members) - 1; last >= 0 {
 		return joined.Group == group && joined.Members[last] < member
 	}
-	return o.leadsToItsTeam(group)
+	return o.grantsOnlyOwnTeam(group)
 }
 
-// leadsToItsTeam reports whether nothing follows from a group but places in a team that nobody is in for another reason.
-func (o *Organization) leadsToItsTeam(n directory.Number) bool {
+// grantsOnlyOwnTeam reports whether nothing follows from a group but places in a team that nobody is in for another reason.
+func (o *Organization) grantsOnlyOwnTeam(n directory.Number) bool {
 	group, ok := o.GroupByNumber(n)
 	if !ok || o.losses.restored.Len() > 0 {
 		return false
@@ -218,23 +218,23 @@ func (o *Organization) leadsToItsTeam(n directory.Number) bool {
 	for range o.GrantsIn(group.Team) {
 		return false
 	}
-	leads := o.access.rules.LeadsTo(group)
-	return len(leads.Roles) == 0 && (len(leads.Teams) == 0 || o.access.rules.Makes(group))
+	granted := o.access.rules.TargetsOf(group)
+	return len(granted.Roles) == 0 && (len(granted.Teams) == 0 || o.access.rules.HasAutoTeam(group))
 }
 
-// PlaceOfJoined returns the place that people have because they Joined, and who has it. Those who were touched otherwise are left out.
-func (c *Changes) PlaceOfJoined(o *Organization) (place TeamRole, people []directory.Number) {
+// JoinedTeam returns the place that people have because they Joined, and who has it. Those who were touched otherwise are left out.
+func (c *Changes) JoinedTeam(o *Organization) (membership TeamRole, users []directory.Number) {
 	group, ok := o.GroupByNumber(c.Joined.Group)
 	if !ok {
-		return place, nil
+		return membership, nil
 	}
-	for _, team := range o.access.rules.LeadsTo(group).Teams {
-		place = TeamRole{team.Team, team.Role}
+	for _, team := range o.access.rules.TargetsOf(group).Teams {
+		membership = TeamRole{team.Team, team.Role}
 	}
-	if place.Team == "" {
-		return place, nil
+	if membership.Team == "" {
+		return membership, nil
 	}
-	return place, slices.DeleteFunc(o.Led(c.Joined.Members), func(member directory.Number) bool {
+	return membership, slices.DeleteFunc(o.FilterProvisioned(c.Joined.Members), func(member directory.Number) bool {
 		_, touched := c.People[member]
 		return touched
 	})
@@ -243,7 +243,7 @@ func (c *Changes) PlaceOfJoined(o *Organization) (place TeamRole, people []direc
 // touchConnection is called before a connection is put or deleted.
 func (o *Organization) touchConnection(connection *directory.Connection) {
 	if o.changes != nil {
-		once(&o.changes.Connections, connection.ID, func() *directory.Connection {
+		saveOnce(&o.changes.Connections, connection.ID, func() *directory.Connection {
 			old, _ := o.Connection(connection.ID)
 			return old
 		})
@@ -258,19 +258,19 @@ func (o *Organization) touchSession(session *directory.Session) {
 
 // touchRecord is called before the organization's own record changes.
 func (o *Organization) touchRecord(before *directory.Organization) {
-	if o.changes == nil || o.changes.Touched {
+	if o.changes == nil || o.changes.RecordChanged {
 		return
 	}
-	o.changes.Touched, o.changes.Record = true, before
+	o.changes.RecordChanged, o.changes.Record = true, before
 	for phone := range phones.all(o) { // whose number counts is for the organization to say
 		o.touchPerson(phone.User)
 	}
 }
 
-// Retell has the feed tell of a user again.
-func (o *Organization) Retell(user *directory.User) {
+// RepublishUser has the feed tell of a user again.
+func (o *Organization) RepublishUser(user *directory.User) {
 	if o.changes != nil {
-		o.changes.Retold = append(o.changes.Retold, user)
+		o.changes.Republished = append(o.changes.Republished, user)
 	}
 }
 
@@ -286,33 +286,33 @@ func (s *State) changesOf(id directory.OrganizationID) *Changes {
 	if s.level < wire.FifthLevel {
 		return nil
 	}
-	if s.changing == nil {
-		s.changing = make(map[directory.OrganizationID]*Changes)
+	if s.pendingChanges == nil {
+		s.pendingChanges = make(map[directory.OrganizationID]*Changes)
 	}
-	if s.changing[id] == nil {
+	if s.pendingChanges[id] == nil {
 		if last := len(s.spare) - 1; last >= 0 {
-			s.changing[id], s.spare = s.spare[last], s.spare[:last]
+			s.pendingChanges[id], s.spare = s.spare[last], s.spare[:last]
 		} else {
-			s.changing[id] = new(Changes)
+			s.pendingChanges[id] = new(Changes)
 		}
 	}
-	return s.changing[id]
+	return s.pendingChanges[id]
 }
 
-// keepChanges forgets what organizations note, and keeps some of the memory.
-func (s *State) keepChanges() {
-	for _, c := range s.changing { // any order: they are alike
-		if len(s.spare) < 8 && c.empty() {
+// recycleChanges forgets what organizations note, and keeps some of the memory.
+func (s *State) recycleChanges() {
+	for _, c := range s.pendingChanges { // any order: they are alike
+		if len(s.spare) < 8 && c.isEmpty() {
 			s.spare = append(s.spare, c)
 		}
 	}
-	clear(s.changing)
+	clear(s.pendingChanges)
 }
 
-// Changed lists the organizations in which something was touched since AddEvents, by id.
-func (s *State) Changed() (changed []*Organization) {
-	for id, touched := range s.changing { // any order: sorted below
-		if o, there := s.touched[id]; there && !touched.empty() {
+// ChangedOrganizations lists the organizations in which something was touched since AddEvents, by id.
+func (s *State) ChangedOrganizations() (changed []*Organization) {
+	for id, changes := range s.pendingChanges { // any order: sorted below
+		if o, ok := s.touched[id]; ok && !changes.isEmpty() {
 			changed = append(changed, o)
 		}
 	}
@@ -323,9 +323,9 @@ func (s *State) Changed() (changed []*Organization) {
 // Changes returns what was touched of an organization that Changed lists.
 func (o *Organization) Changes() *Changes { return o.changes }
 
-// Gone returns the organizations that were deleted since it was called last.
-func (s *State) Gone() []*directory.Organization {
-	gone := s.gone
-	s.gone = nil
-	return gone
+// TakeDeletedOrganizations returns the organizations that were deleted since it was called last.
+func (s *State) TakeDeletedOrganizations() []*directory.Organization {
+	deleted := s.deleted
+	s.deleted = nil
+	return deleted
 }

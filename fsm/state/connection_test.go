@@ -10,25 +10,25 @@ import (
 	"domicile/internal/seal"
 )
 
-// choices are a connection's, with something in each field.
-var choices = directory.ConnectionSettings{
+// sampleConnectionSettings are a connection's, with something in each field.
+var sampleConnectionSettings = directory.ConnectionSettings{
 	AuthMethod: directory.AuthPost, Scopes: []string{"groups"}, ResponseMode: directory.ResponseFormPost, Prompt: "login",
 	MaxAge: 60, ACRValues: []string{"urn:acr"}, SharedRedirect: true, NamesIssuer: true, JustInTime: true,
 }
 
-// connect adds what an owner does about connections, with something in each field: requests, domains, and the region's
+// addConnectionData adds what an owner does about connections, with something in each field: requests, domains, and the region's
 // applications, keys and providers.
-func connect(s *State, o *Organization) {
+func addConnectionData(s *State, o *Organization) {
 	s.PutConnection(o, &directory.Connection{
 		ID: "second", Organization: "acme", Issuer: "https://idp", ClientID: "second", ClientSecret: seal.Sealed("sealed"),
-		ConnectionSettings: choices, Enabled: true, Created: 900, Modified: 950, Version: 1,
+		ConnectionSettings: sampleConnectionSettings, Enabled: true, Created: 900, Modified: 950, Version: 1,
 		SecretExpires: 9000, PreviousSecret: seal.Sealed("before"), Reminded: 2, Domains: []string{"acme.example"},
 		Algorithm: "RS256", AlgorithmOffered: "ES256",
 	})
 	ConnectionRequests.Put(o, &directory.ConnectionRequest{
 		ID: "request", Organization: "acme", Connection: "second", State: directory.ConnectionRequestActive, Note: "fine", Author: "user:1",
 		Reviewer: "operator", Created: 900, Modified: 950, Version: 1, ConnectionRequestChoices: directory.ConnectionRequestChoices{
-			Issuer: "https://idp", ClientID: "second", ClientSecret: seal.Sealed("sealed"), SecretExpires: 9000, ConnectionSettings: choices,
+			Issuer: "https://idp", ClientID: "second", ClientSecret: seal.Sealed("sealed"), SecretExpires: 9000, ConnectionSettings: sampleConnectionSettings,
 			Domains: []string{"acme.example"}, BreakGlass: []string{"glass@acme.example"}, Phone: directory.PhonePolicy{MayChange: true, MustConfirm: true},
 		},
 	})
@@ -41,8 +41,8 @@ func connect(s *State, o *Organization) {
 	o.AppendAudit(&directory.AuditRow{Seq: 1, At: 900, Actor: "user:1", Event: "domain.claimed", Subject: "new.example", Detail: "detail"})
 	o.AppendAudit(&directory.AuditRow{Seq: 1, Ordinal: 1, At: 900, Event: "domain.verified"})
 	Providers.Put(s, &directory.Provider{
-		Issuer: "https://idp", Metadata: directory.ProviderCopy{Text: "{}", Fetched: 800, Life: 3600},
-		Keys:  directory.ProviderCopy{Text: "[]", Fetched: 850, Life: 1800},
+		Issuer: "https://idp", Metadata: directory.ProviderCopy{Text: "{}", Fetched: 800, TTL: 3600},
+		Keys:  directory.ProviderCopy{Text: "[]", Fetched: 850, TTL: 1800},
 		Moves: []directory.ProviderMove{{Endpoint: "jwks_uri", From: "old.example", To: "idp", At: 800}}, Version: 1,
 	})
 	Providers.Put(s, &directory.Provider{Issuer: "https://unused"})
@@ -63,7 +63,7 @@ func connect(s *State, o *Organization) {
 	s.PutSigningKey(&directory.SigningKey{ID: "c", Use: directory.KeyClientAssertion, Created: 700})
 }
 
-func names[T any](list []T, name func(T) string) (found []string) {
+func mapToStrings[T any](list []T, name func(T) string) (found []string) {
 	for _, item := range list {
 		found = append(found, name(item))
 	}
@@ -71,7 +71,7 @@ func names[T any](list []T, name func(T) string) (found []string) {
 }
 
 func TestConnection_queries(t *testing.T) {
-	s, o := small(t)
+	s, o := newSampleState(t)
 	kid := func(k *directory.SigningKey) string { return k.ID }
 	request, _ := o.ConnectionRequest("request")
 	_, missing := o.ConnectionRequest("old")
@@ -79,21 +79,21 @@ func TestConnection_queries(t *testing.T) {
 	provider, _ := s.Provider("https://idp")
 	application, _ := s.Application("application")
 	for name, c := range map[string]struct{ got, want string }{
-		"connections":     {fmt.Sprint(names(slices.Collect(s.AllConnections()), func(c *directory.Connection) string { return string(c.ID) })), "[connection second]"},
-		"requests":        {fmt.Sprint(names(slices.Collect(o.ConnectionRequests()), func(q *directory.ConnectionRequest) string { return string(q.ID) })), "[later request]"},
+		"connections":     {fmt.Sprint(mapToStrings(slices.Collect(s.AllConnections()), func(c *directory.Connection) string { return string(c.ID) })), "[connection second]"},
+		"requests":        {fmt.Sprint(mapToStrings(slices.Collect(o.ConnectionRequests()), func(q *directory.ConnectionRequest) string { return string(q.ID) })), "[later request]"},
 		"request":         {fmt.Sprint(request.State, missing, ConnectionRequests.Count(o)), "active false 2"},
-		"domains":         {fmt.Sprint(names(slices.Collect(o.Domains()), func(d *directory.Domain) string { return d.Name })), "[acme.example new.example]"},
+		"domains":         {fmt.Sprint(mapToStrings(slices.Collect(o.Domains()), func(d *directory.Domain) string { return d.Name })), "[acme.example new.example]"},
 		"domain":          {fmt.Sprint(domain.State, Domains.Count(o)), "verified 2"},
-		"audit":           {fmt.Sprint(names(slices.Collect(o.Audit()), func(r *directory.AuditRow) string { return r.Event })), "[domain.verified domain.claimed]"},
-		"providers":       {fmt.Sprint(names(slices.Collect(s.Providers()), func(p *directory.Provider) string { return p.Issuer })), "[https://idp https://unused]"},
+		"audit":           {fmt.Sprint(mapToStrings(slices.Collect(o.Audit()), func(r *directory.AuditRow) string { return r.Event })), "[domain.verified domain.claimed]"},
+		"providers":       {fmt.Sprint(mapToStrings(slices.Collect(s.Providers()), func(p *directory.Provider) string { return p.Issuer })), "[https://idp https://unused]"},
 		"provider":        {fmt.Sprint(provider.Keys.Text, Providers.Count(s), s.ProviderUsed("https://idp"), s.ProviderUsed("https://id")), "[]2 true false"},
-		"providers after": {fmt.Sprint(names(slices.Collect(s.ProvidersFrom("https://idp")), func(p *directory.Provider) string { return p.Issuer })), "[https://unused]"},
-		"connections to": {fmt.Sprint(names(slices.Collect(s.ConnectionsTo("https://idp")), func(c *directory.Connection) string { return string(c.ID) }),
+		"providers after": {fmt.Sprint(mapToStrings(slices.Collect(s.ProvidersAfter("https://idp")), func(p *directory.Provider) string { return p.Issuer })), "[https://unused]"},
+		"connections to": {fmt.Sprint(mapToStrings(slices.Collect(s.ConnectionsTo("https://idp")), func(c *directory.Connection) string { return string(c.ID) }),
 			len(slices.Collect(s.ConnectionsTo("https://id")))), "[connection second] 0"},
 		"applications":     {fmt.Sprint(application.Name, Applications.Count(s), len(slices.Collect(s.Applications()))), "Portal1 1"},
-		"keys":             {fmt.Sprint(names(s.SigningKeys(directory.KeyIDToken), kid)), "[b a]"},
-		"assertion keys":   {fmt.Sprint(names(s.SigningKeys(directory.KeyClientAssertion), kid)), "[c]"},
-		"keys for nothing": {fmt.Sprint(names(s.SigningKeys("id"), kid)), "[]"},
+		"keys":             {fmt.Sprint(mapToStrings(s.SigningKeys(directory.KeyIDToken), kid)), "[b a]"},
+		"assertion keys":   {fmt.Sprint(mapToStrings(s.SigningKeys(directory.KeyClientAssertion), kid)), "[c]"},
+		"keys for nothing": {fmt.Sprint(mapToStrings(s.SigningKeys("id"), kid)), "[]"},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: %q, want %q", name, c.got, c.want)
@@ -106,8 +106,8 @@ func TestConnection_queries(t *testing.T) {
 }
 
 // Whose sign-in goes where, and who stands for whom: acme has the domains a to d.
-func TestConnections_ofDomains(t *testing.T) {
-	s := New(home)
+func TestConnectionFor_selectsConnectionByDomain(t *testing.T) {
+	s := New(testIdentity)
 	s.Begin(1000)
 	s.PutOrganization(&directory.Organization{ID: "acme", OrganizationFields: directory.OrganizationFields{Slug: "acme", Domains: []string{"a.example", "b.example", "c.example", "d.example"}}})
 	o, _ := s.Write("acme")
@@ -116,7 +116,7 @@ func TestConnections_ofDomains(t *testing.T) {
 			ID: id, Organization: "acme", ClientID: string(id), Created: created, Enabled: enabled, Domains: domains,
 		})
 	}
-	finds := func(what string, want map[string]string) {
+	check := func(name string, want map[string]string) {
 		t.Helper()
 		for domain, want := range want {
 			got := "nothing"
@@ -125,33 +125,33 @@ func TestConnections_ofDomains(t *testing.T) {
 			}
 			var authoritative string
 			for c := range o.Connections() {
-				if c.Enabled && o.Authoritative(c, domain) {
+				if c.Enabled && o.IsAuthoritative(c, domain) {
 					authoritative += " " + string(c.ID)
 				}
 			}
 			if got += " by" + authoritative; got != want {
-				t.Errorf("%s: %q leads to %s, want %s", what, domain, got, want)
+				t.Errorf("%s: %q leads to %s, want %s", name, domain, got, want)
 			}
 		}
 	}
 	put("off", 0, false, "a.example", "d.example")
-	finds("none is on", map[string]string{"a.example": "nothing by", "": "nothing by"})
+	check("none is on", map[string]string{"a.example": "nothing by", "": "nothing by"})
 	put("z-first", 1, true, "b.example", "else.example")
 	put("y-second", 2, true, "a.example")
-	finds("all are named", map[string]string{
+	check("all are named", map[string]string{
 		"a.example": "y-second by y-second", "b.example": "z-first by z-first", "c.example": "z-first by", "d.example": "z-first by",
 		"else.example": "z-first by", "sub.a.example": "z-first by", "": "z-first by",
 	})
 	put("x-third", 3, true)
 	put("a-fourth", 4, true)
-	finds("two name none", map[string]string{
+	check("two name none", map[string]string{
 		"a.example": "y-second by y-second", "b.example": "z-first by z-first", "c.example": "x-third by a-fourth x-third",
 		"else.example": "z-first by", "": "z-first by",
 	})
 }
 
-func TestCheck_findsConnectionFaults(t *testing.T) {
-	for name, sabotage := range map[string]func(*State, *Organization){
+func TestCheck_detectsInconsistentConnections(t *testing.T) {
+	for name, corrupt := range map[string]func(*State, *Organization){
 		"request of another": func(_ *State, o *Organization) {
 			ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "x", Connection: "x"})
 		},
@@ -210,30 +210,30 @@ func TestCheck_findsConnectionFaults(t *testing.T) {
 			s.PutSigningKey(&directory.SigningKey{ID: "c", Use: directory.KeyIDToken, Created: 900})
 		},
 	} {
-		s, _ := small(t)
+		s, _ := newSampleState(t)
 		if err := s.Publish().Check(); err != nil {
 			t.Fatal(err)
 		}
 		o, _ := s.Write("acme")
-		sabotage(s, o)
+		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: not found", name)
 		}
 	}
 }
 
-func TestRestore_connections(t *testing.T) {
-	s, o := small(t)
+func TestRestore_preservesConnectionData(t *testing.T) {
+	s, o := newSampleState(t)
 	org := *o.Record()
 	org.SignIn = directory.SignInPolicy{SessionLifetime: 60_000_000, SessionIdle: 70_000_000, RequireSSO: true}
 	org.BreakGlass, org.Phone = []string{"glass@acme.example"}, directory.PhonePolicy{MayChange: true, MustConfirm: true}
 	s.PutOrganization(&org)
-	restored, err := Restore(bytes.NewReader(snapshotOf(t, s)), home, 1)
+	restored, err := Restore(bytes.NewReader(takeSnapshot(t, s)), testIdentity, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	back, _ := restored.Organization("acme")
-	all := func(v *tables, o *Organization) string {
+	restoredOrg, _ := restored.Organization("acme")
+	dump := func(v *tables, o *Organization) string {
 		text := fmt.Sprintf("%+v", *o.Record())
 		for c := range v.AllConnections() {
 			text += fmt.Sprintf("\n%+v %q %q", *c, string(c.ClientSecret), string(c.PreviousSecret))
@@ -258,14 +258,14 @@ func TestRestore_connections(t *testing.T) {
 		}
 		return text
 	}
-	if got, want := all(&restored.tables, back), all(&s.tables, o); got != want {
+	if got, want := dump(&restored.tables, restoredOrg), dump(&s.tables, o); got != want {
 		t.Errorf("restored\n%s\nwant\n%s", got, want)
 	}
 }
 
 // What is kept in a bounded number forgets the oldest.
-func TestConnections_bounded(t *testing.T) {
-	s, o := small(t)
+func TestSigningKeysAndAuditLog_bounded(t *testing.T) {
+	s, o := newSampleState(t)
 	for i := range directory.MaxSigningKeys + 2 {
 		s.PutSigningKey(&directory.SigningKey{ID: fmt.Sprint(i), Use: directory.KeyIDToken, Created: directory.Time(1000 + i)})
 	}

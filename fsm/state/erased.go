@@ -12,9 +12,9 @@ import (
 	"domicile/fsm/wire"
 )
 
-// erased moves with an organization and outlives its deletion, because a backup may bring the organization back. Records from before level 10
+// erasedUsers moves with an organization and outlives its deletion, because a backup may bring the organization back. Records from before level 10
 // name no organization, and count for all.
-var erased = declare(table[*directory.ErasedUser]{
+var erasedUsers = declareTable(table[*directory.ErasedUser]{
 	frame: frameErased, fields: record.Erased,
 	order: func(a, b *directory.ErasedUser) bool {
 		if a.Organization != b.Organization {
@@ -22,10 +22,10 @@ var erased = declare(table[*directory.ErasedUser]{
 		}
 		return a.User < b.User || a.User == b.User && a.Hash < b.Hash
 	},
-	end:          func(e *directory.ErasedUser) directory.Time { return e.At + directory.ErasedLife },
-	organization: func(e *directory.ErasedUser) directory.OrganizationID { return e.Organization },
-	outlives:     true,
-	impersonal:   "It has ids and hashes.",
+	expiry:               func(e *directory.ErasedUser) directory.Time { return e.At + directory.ErasedRetention },
+	organization:         func(e *directory.ErasedUser) directory.OrganizationID { return e.Organization },
+	outlivesOrganization: true,
+	nothingToErase:       "It has ids and hashes.",
 })
 
 // The kinds of identifiers that are remembered as hashes. These strings go into the hashes.
@@ -49,15 +49,15 @@ func (e *erasure) recordID() {
 		return
 	}
 	row := &directory.ErasedUser{User: directory.ResourceID(strings.Clone(string(e.user.ID))), At: e.state.at}
-	if e.complete() {
+	if e.isFullErasure() {
 		row.Organization = e.organization.record.ID
 	}
-	erased.Put(e.state, row)
+	erasedUsers.Put(e.state, row)
 }
 
 // recordIdentifiers remembers hashes of the values by which an import finds a person. It leaves out those that somebody else has.
 func (e *erasure) recordIdentifiers() {
-	if !e.complete() {
+	if !e.isFullErasure() {
 		return
 	}
 	o := e.organization
@@ -65,30 +65,30 @@ func (e *erasure) recordIdentifiers() {
 		if value != "" {
 			row := erasedKey(o.record.ID, kind, value)
 			row.At = e.state.at
-			erased.Put(e.state, row)
+			erasedUsers.Put(e.state, row)
 		}
 	}
-	put(erasedReference, o.ReferenceID(directory.OfUser, string(e.user.ID)))
+	put(erasedReference, o.ReferenceID(directory.ReferenceUser, string(e.user.ID)))
 	if imported, ok := o.Imported(e.user.ID); ok {
 		put(erasedSCIMID, imported.SCIMID)
 	}
 	for _, name := range e.names {
-		if name.login && name.before == unshared {
-			put(erasedName, name.text)
+		if name.isLogin && name.sharedSince == notShared {
+			put(erasedName, name.value)
 		}
 	}
 }
 
-// Erased reports whether a user of an organization was erased.
-func (t *tables) Erased(org directory.OrganizationID, id directory.ResourceID) bool {
-	_, here := erased.get(t, &directory.ErasedUser{Organization: org, User: id})
-	_, somewhere := erased.get(t, &directory.ErasedUser{User: id})
-	return here || somewhere
+// IsErased reports whether a user of an organization was erased.
+func (t *tables) IsErased(org directory.OrganizationID, id directory.ResourceID) bool {
+	_, inOrganization := erasedUsers.get(t, &directory.ErasedUser{Organization: org, User: id})
+	_, inAnyOrganization := erasedUsers.get(t, &directory.ErasedUser{User: id})
+	return inOrganization || inAnyOrganization
 }
 
-// ErasedIdentity reports whether somebody who was erased from an organization had the reference id, the SCIM id, or one of the folded user names
+// IsErasedIdentity reports whether somebody who was erased from an organization had the reference id, the SCIM id, or one of the folded user names
 // and addresses. Empty values match nobody.
-func (t *tables) ErasedIdentity(org directory.OrganizationID, referenceID, scimID string, names ...string) bool {
+func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, scimID string, names ...string) bool {
 	return t.erasedSince(org, erasedReference, referenceID, 0) || t.erasedSince(org, erasedSCIMID, scimID, 0) ||
 		slices.ContainsFunc(names, func(name string) bool { return t.erasedSince(org, erasedName, name, 0) })
 }
@@ -96,28 +96,28 @@ func (t *tables) ErasedIdentity(org directory.OrganizationID, referenceID, scimI
 // NameErasedSince reports whether a folded user name or address was that of somebody who was erased at or after a time, and is nobody's now.
 // Nodes write failures and refusals in batches, so a row may reach the ledger after the erasure that should have removed it.
 func (t *tables) NameErasedSince(o *Organization, name string, since directory.Time) bool {
-	return t.erasedSince(o.record.ID, erasedName, name, since) && o.addressTakenSince(name) == unshared
+	return t.erasedSince(o.record.ID, erasedName, name, since) && o.addressTakenSince(name) == notShared
 }
 
 func (t *tables) erasedSince(org directory.OrganizationID, kind, value string, since directory.Time) bool {
-	if value == "" || erased.Count(t) == 0 {
+	if value == "" || erasedUsers.Count(t) == 0 {
 		return false
 	}
-	row, ok := erased.get(t, erasedKey(org, kind, value))
+	row, ok := erasedUsers.get(t, erasedKey(org, kind, value))
 	return ok && row.At >= since
 }
 
 // hasErasures reports whether somebody was erased from an organization at level 10 or later.
 func (t *tables) hasErasures(org directory.OrganizationID) bool {
-	if erased.Count(t) == 0 {
+	if erasedUsers.Count(t) == 0 {
 		return false
 	}
-	first, ok := erased.in(&t.records).rows.First(&directory.ErasedUser{Organization: org})
+	first, ok := erasedUsers.readSet(&t.sets).rows.First(&directory.ErasedUser{Organization: org})
 	return ok && first.Organization == org
 }
 
 func (t *tables) erasuresOf(org directory.OrganizationID) iter.Seq[*directory.ErasedUser] {
-	rows := erased.from(t, &directory.ErasedUser{Organization: org})
+	rows := erasedUsers.from(t, &directory.ErasedUser{Organization: org})
 	return tree.While(rows, func(e *directory.ErasedUser) bool { return e.Organization == org })
 }
 
@@ -125,15 +125,15 @@ func (t *tables) erasuresOf(org directory.OrganizationID) iter.Seq[*directory.Er
 // list. A test copy has the ids of its original, and erasures in one must not count for the other.
 func (s *State) DropErasures(org directory.OrganizationID) {
 	if s.hasErasures(org) {
-		erased.deleteAll(s, s.erasuresOf(org))
+		erasedUsers.deleteAll(s, s.erasuresOf(org))
 	}
 }
 
-// DropErasuresOfPresent removes records from before level 10 that name a user whom an organization has. They stem from a test copy.
-func (s *State) DropErasuresOfPresent(o *Organization) {
+// DropErasuresOfExistingUsers removes records from before level 10 that name a user whom an organization has. They stem from a test copy.
+func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 	drop := func(user *directory.User) {
-		if row, ok := erased.get(s, &directory.ErasedUser{User: user.ID}); ok {
-			erased.Delete(s, row)
+		if row, ok := erasedUsers.get(s, &directory.ErasedUser{User: user.ID}); ok {
+			erasedUsers.Delete(s, row)
 		}
 	}
 	// The records are those of the whole region, so walking them for each organization would take quadratic time.
@@ -153,9 +153,9 @@ func (o *Organization) ForgetErasedSince(now *View) {
 	}
 	signIns.deleteFunc(o, func(row *directory.SignIn) bool { return row.User == "" && now.NameErasedSince(o, row.Email, row.At) })
 	for _, stored := range slices.Collect(o.sync.rows.All()) {
-		row := o.sync.show(stored)
-		mentions := len(row.Mentions())
-		if now.RedactErased(o, row); len(row.Mentions()) != mentions {
+		row := o.sync.expand(stored)
+		mentions := len(row.SearchKeys())
+		if now.RedactErased(o, row); len(row.SearchKeys()) != mentions {
 			o.sync.drop(stored)
 			o.sync.put(row)
 		}

@@ -19,22 +19,22 @@ type erasure struct {
 
 // personName is a value that identifies a person, or did.
 type personName struct {
-	text    string
-	login   bool           // It is a user name or an address.
-	display bool           // It is only a display name, which does not tell two people apart.
-	before  directory.Time // Records from this time on may mean somebody else, who has the same value.
+	value         string
+	isLogin       bool           // It is a user name or an address.
+	isDisplayName bool           // It is only a display name, which does not tell two people apart.
+	sharedSince   directory.Time // Records from this time on may mean somebody else, who has the same value.
 }
 
-// unshared is personName.before for a value that nobody else has.
-const unshared = directory.Time(math.MaxInt64)
+// notShared is personName.before for a value that nobody else has.
+const notShared = directory.Time(math.MaxInt64)
 
-// impersonal declares that a part of a snapshot has nothing to forget. The argument documents why.
-func impersonal(string) func(*erasure) { return func(*erasure) {} }
+// nothingToErase declares that a part of a snapshot has nothing to forget. The argument documents why.
+func nothingToErase(string) func(*erasure) { return func(*erasure) {} }
 
 var allParts = slices.Concat(regionParts, organizationParts, lastParts)
 
-// Forget erases a user who has been deleted, and remembers how an import would identify them.
-func (s *State) Forget(o *Organization, user *directory.User) {
+// EraseUser erases a user who has been deleted, and remembers how an import would identify them.
+func (s *State) EraseUser(o *Organization, user *directory.User) {
 	e := s.newErasure(o, user, nil)
 	e.recordIdentifiers()
 	e.run()
@@ -48,53 +48,53 @@ func (e *erasure) run() {
 }
 
 // newErasure collects the names of a user. heir, if not nil, is the same person under a new id, and is not in the organization yet.
-func (s *State) newErasure(o *Organization, user, heir *directory.User) *erasure {
+func (s *State) newErasure(o *Organization, user, successor *directory.User) *erasure {
 	e := &erasure{state: s, organization: o, user: user}
 	if s.level < wire.SixthLevel {
 		return e
 	}
 	for _, name := range append(slices.Clone(user.Emails), user.UserName, user.UserNameKey) {
-		e.addName(personName{text: name, login: true}, heir)
+		e.addName(personName{value: name, isLogin: true}, successor)
 	}
-	if !e.complete() {
+	if !e.isFullErasure() {
 		return e
 	}
 	for former := range o.formerNamesOf(user.ID) {
-		e.addName(personName{text: former.Name, login: !former.External}, heir)
+		e.addName(personName{value: former.Name, isLogin: !former.External}, successor)
 	}
 	// Former names are recorded from level 10 on. Earlier ones are known only to the logs.
 	for _, name := range slices.Concat(o.audit.namesOf(user.ID), o.sync.namesOf(user.ID)) {
-		e.addName(personName{text: name, login: true}, heir)
-		e.addName(personName{text: directory.LowerASCII(name), login: true}, heir)
+		e.addName(personName{value: name, isLogin: true}, successor)
+		e.addName(personName{value: directory.LowerASCII(name), isLogin: true}, successor)
 	}
-	e.addName(personName{text: user.ExternalID}, heir)
-	e.addName(personName{text: user.DisplayName, display: true}, heir)
+	e.addName(personName{value: user.ExternalID}, successor)
+	e.addName(personName{value: user.DisplayName, isDisplayName: true}, successor)
 	return e
 }
 
-// complete reports whether the rules of level 10 apply. Earlier levels erase less, and must keep doing so.
-func (e *erasure) complete() bool { return e.state.level >= wire.TenthLevel }
+// isFullErasure reports whether the rules of level 10 apply. Earlier levels erase less, and must keep doing so.
+func (e *erasure) isFullErasure() bool { return e.state.level >= wire.TenthLevel }
 
-func (e *erasure) addName(name personName, heir *directory.User) {
-	o, text := e.organization, name.text
-	if text == "" || slices.ContainsFunc(e.names, func(n personName) bool { return n.text == text }) {
+func (e *erasure) addName(name personName, successor *directory.User) {
+	o, text := e.organization, name.value
+	if text == "" || slices.ContainsFunc(e.names, func(n personName) bool { return n.value == text }) {
 		return
 	}
-	if !e.complete() {
-		if o.addressTakenSince(text) == unshared {
-			name.before = unshared
+	if !e.isFullErasure() {
+		if o.addressTakenSince(text) == notShared {
+			name.sharedSince = notShared
 			e.names = append(e.names, name)
 		}
 		return
 	}
 	key := directory.LowerASCII(text)
-	wasRoot := slices.ContainsFunc(o.record.RootMoves, func(m directory.RootMove) bool { return m.From == key })
-	if text == directory.Erased || wasRoot || heir != nil && o.hasName(heir, text) {
+	wasRoot := slices.ContainsFunc(o.record.RootMoves, func(m directory.RootEmailChange) bool { return m.From == key })
+	if text == directory.Erased || wasRoot || successor != nil && o.hasName(successor, text) {
 		return
 	}
-	name.before = o.addressTakenSince(key)
+	name.sharedSince = o.addressTakenSince(key)
 	for other := range o.UsersByExternalID(text) {
-		name.before = min(name.before, other.Created)
+		name.sharedSince = min(name.sharedSince, other.Created)
 		break // The first one is the oldest.
 	}
 	e.names = append(e.names, name)
@@ -105,7 +105,7 @@ func (o *Organization) addressTakenSince(address string) directory.Time {
 	if o.record.AccountKind(address) != directory.AccountNone {
 		return 0
 	}
-	since := unshared
+	since := notShared
 	if holder, taken := o.UserByName(address); taken {
 		since = holder.Created
 	}
@@ -115,18 +115,18 @@ func (o *Organization) addressTakenSince(address string) directory.Time {
 	return since
 }
 
-// covers reports whether a name means the erased person in a record from a certain time. about is the record's user, and may be empty. A record
+// refersToPerson reports whether a name means the erased person in a record from a certain time. about is the record's user, and may be empty. A record
 // about another user keeps what is, or was, that user's too.
-func (e *erasure) covers(name personName, at directory.Time, about directory.ResourceID) bool {
-	if other, ok := e.otherUser(about); ok {
-		return name.before == unshared && !e.organization.hasName(other, name.text)
+func (e *erasure) refersToPerson(name personName, at directory.Time, subject directory.ResourceID) bool {
+	if other, ok := e.otherUser(subject); ok {
+		return name.sharedSince == notShared && !e.organization.hasName(other, name.value)
 	}
-	return at < name.before
+	return at < name.sharedSince
 }
 
 // otherUser finds a user, or a deleted one, who is not being erased.
 func (e *erasure) otherUser(id directory.ResourceID) (*directory.User, bool) {
-	if id == "" || id == e.user.ID || !e.complete() {
+	if id == "" || id == e.user.ID || !e.isFullErasure() {
 		return nil, false
 	}
 	if deleted, ok := e.organization.DeletedUser(id); ok {

@@ -11,13 +11,13 @@ import (
 
 // feed is an organization's part of the change feed.
 type feed struct {
-	gone tree.Of[*directory.EventRow] // of those that tell that a user or group was deleted, by (number, position)
-	size int                          // as of EventRow.Size
-	lost directory.EventPosition      // what came up to here is not kept any more
+	deletions   tree.Of[*directory.EventRow] // of those that tell that a user or group was deleted, by (number, position)
+	size        int                          // as of EventRow.Size
+	droppedUpTo directory.EventPosition      // what came up to here is not kept any more
 }
 
 func newFeed() feed {
-	return feed{gone: tree.New(func(a, b *directory.EventRow) bool {
+	return feed{deletions: tree.New(func(a, b *directory.EventRow) bool {
 		return a.Number < b.Number || a.Number == b.Number && lessEvent(a, b)
 	})}
 }
@@ -32,7 +32,7 @@ type events struct{ rows tree.Of[*directory.EventRow] }
 func (e *events) Events(after directory.EventPosition) iter.Seq[*directory.EventRow] {
 	return func(yield func(*directory.EventRow) bool) {
 		pivot := &directory.EventRow{EventPosition: after}
-		if row, ok := e.rows.Last(pivot); ok && after.Before(row.Last()) && !yield(row) {
+		if row, ok := e.rows.Last(pivot); ok && after.Before(row.LastPosition()) && !yield(row) {
 			return
 		}
 		for row := range tree.From(e.rows, pivot) {
@@ -51,48 +51,48 @@ func (e *events) HasEvent(at directory.EventPosition) bool {
 
 // EventsBefore returns the place before the last n events of an organization.
 func (o *Organization) EventsBefore(n int) directory.EventPosition {
-	return o.beforeLast(n, o.feed.lost)
+	return o.positionBeforeLast(n, o.feed.droppedUpTo)
 }
 
 // EventsBefore is the same for the whole region.
 func (t *tables) EventsBefore(n int) directory.EventPosition {
-	return t.beforeLast(n, t.EventsLost())
+	return t.positionBeforeLast(n, t.EventsDroppedUpTo())
 }
 
-func (e *events) beforeLast(n int, lost directory.EventPosition) directory.EventPosition {
+func (e *events) positionBeforeLast(n int, droppedUpTo directory.EventPosition) directory.EventPosition {
 	for row := range e.rows.Backwards() {
 		if n <= 0 {
-			return row.Last()
+			return row.LastPosition()
 		}
-		if n -= row.Events(); n < 0 {
-			return row.Place(-n - 1)
+		if n -= row.EventCount(); n < 0 {
+			return row.PositionOf(-n - 1)
 		}
 	}
-	return lost
+	return droppedUpTo
 }
 
-// EventsLost is the position up to which events are not kept any more.
-func (o *Organization) EventsLost() directory.EventPosition { return o.feed.lost }
+// EventsDroppedUpTo is the position up to which events are not kept any more.
+func (o *Organization) EventsDroppedUpTo() directory.EventPosition { return o.feed.droppedUpTo }
 
-// EventsLost is the newest position up to which events of some organization are not kept any more.
-func (t *tables) EventsLost() directory.EventPosition {
-	lost := t.eventsSwept
+// EventsDroppedUpTo is the newest position up to which events of some organization are not kept any more.
+func (t *tables) EventsDroppedUpTo() directory.EventPosition {
+	latest := t.eventsSwept
 	for o := range t.Organizations() {
-		if lost.Before(o.feed.lost) {
-			lost = o.feed.lost
+		if latest.Before(o.feed.droppedUpTo) {
+			latest = o.feed.droppedUpTo
 		}
 	}
-	return lost
+	return latest
 }
 
-// LoseEvents says that the feed lacks what happened up to a position.
-func (o *Organization) LoseEvents(upTo directory.EventPosition) { o.feed.lost = upTo }
+// MarkEventsDropped says that the feed lacks what happened up to a position.
+func (o *Organization) MarkEventsDropped(upTo directory.EventPosition) { o.feed.droppedUpTo = upTo }
 
 // BeginFeed lets the feed begin after a command: what was there before it is in no event.
 func (s *State) BeginFeed(seq uint64) {
 	for _, found := range slices.Collect(s.Organizations()) {
 		o, _ := s.Write(found.record.ID)
-		o.feed.lost = directory.EventPosition{Seq: seq, At: s.at}
+		o.feed.droppedUpTo = directory.EventPosition{Seq: seq, At: s.at}
 		o.changes = s.changesOf(o.record.ID)
 	}
 }
@@ -100,12 +100,12 @@ func (s *State) BeginFeed(seq uint64) {
 // IDsByNumber finds the id of a user or group, and a user's reference id. It also finds a deleted one that the feed still mentions.
 func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID, reference string, ok bool) {
 	if user, ok := o.UserByNumber(n); ok {
-		return user.ID, o.ReferenceID(directory.OfUser, string(user.ID)), true
+		return user.ID, o.ReferenceID(directory.ReferenceUser, string(user.ID)), true
 	}
 	if group, ok := o.GroupByNumber(n); ok {
 		return group.ID, "", true
 	}
-	for row := range tree.From(o.feed.gone, &directory.EventRow{Number: n}) {
+	for row := range tree.From(o.feed.deletions, &directory.EventRow{Number: n}) {
 		return row.ID, row.Reference, row.Number == n
 	}
 	return "", "", false
@@ -119,7 +119,7 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 	if o == nil {
 		return
 	}
-	s.emptyEvents(o, o.changes.Erased)
+	s.redactEvents(o, o.changes.Erased)
 	s.trimEvents(o)
 	o.changes.reset()
 }
@@ -127,13 +127,13 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 // addEvent puts a row where it belongs; o is nil when the organization is gone.
 func (s *State) addEvent(o *Organization, row *directory.EventRow) {
 	tree.Set(&s.events.rows, row)
-	if o == nil || row.Kind.Outlives() { // also if it is back
+	if o == nil || row.Kind.OutlivesOrganization() { // also if it is back
 		return
 	}
 	tree.Set(&o.events.rows, row)
 	o.feed.size += row.Size()
-	if isGone(row) {
-		tree.Set(&o.feed.gone, row)
+	if isDeletionEvent(row) {
+		tree.Set(&o.feed.deletions, row)
 	}
 }
 
@@ -141,14 +141,14 @@ func (s *State) dropEvent(o *Organization, row *directory.EventRow) {
 	tree.Delete(&s.events.rows, row)
 	tree.Delete(&o.events.rows, row)
 	o.feed.size -= row.Size()
-	if isGone(row) {
-		tree.Delete(&o.feed.gone, row)
+	if isDeletionEvent(row) {
+		tree.Delete(&o.feed.deletions, row)
 	}
 }
 
-// forgetEvents leaves of the events of an organization that is deleted one place for each command, so that those who have read up to there
+// replaceEventsWithPlaceholders leaves of the events of an organization that is deleted one place for each command, so that those who have read up to there
 // can go on.
-func (s *State) forgetEvents(o *Organization) {
+func (s *State) replaceEventsWithPlaceholders(o *Organization) {
 	last := uint64(0)
 	for row := range o.events.rows.All() {
 		tree.Delete(&s.events.rows, row)
@@ -161,10 +161,10 @@ func (s *State) forgetEvents(o *Organization) {
 
 // sweepEvents forgets organizations that were deleted, after as long as any event is kept.
 func (s *State) sweepEvents() {
-	life, _ := s.settings.EventBounds()
+	retention, _ := s.settings.EventLimits()
 	for {
 		oldest, ok := s.events.rows.Min()
-		if !ok || !oldest.Kind.Outlives() || s.at < oldest.At+life {
+		if !ok || !oldest.Kind.OutlivesOrganization() || s.at < oldest.At+retention {
 			return
 		}
 		tree.Delete(&s.events.rows, oldest)
@@ -176,54 +176,54 @@ func (s *State) sweepEvents() {
 
 // trimEvents brings the feed back within its bounds.
 func (s *State) trimEvents(o *Organization) {
-	life, size := s.settings.EventBounds()
+	retention, maxSize := s.settings.EventLimits()
 	for {
 		oldest, ok := o.events.rows.Min()
-		if !ok || o.feed.size <= size && s.at < oldest.At+life {
+		if !ok || o.feed.size <= maxSize && s.at < oldest.At+retention {
 			return
 		}
 		s.dropEvent(o, oldest)
-		o.feed.lost = oldest.Last()
+		o.feed.droppedUpTo = oldest.LastPosition()
 	}
 }
 
-// trimEvery is after how many commands the events of all organizations are added up.
-const trimEvery = 256
+// trimInterval is after how many commands the events of all organizations are added up.
+const trimInterval = 256
 
 // trimAllEvents drops the oldest events of the cluster while there are too many.
 func (s *State) trimAllEvents() {
-	if s.seq%trimEvery != 0 || s.level < wire.SeventhLevel {
+	if s.seq%trimInterval != 0 || s.level < wire.SeventhLevel {
 		return
 	}
-	_, each := s.settings.EventBounds()
-	excess := -each * directory.FullFeeds
+	_, maxSize := s.settings.EventLimits()
+	excess := -maxSize * directory.MaxFullFeeds
 	for o := range s.Organizations() {
 		excess += o.feed.size
 	}
 	var oldest []*directory.EventRow
 	for row := range s.events.rows.All() {
-		if excess <= 0 || len(oldest) == 64*trimEvery { // in parts, if the bound was lowered
+		if excess <= 0 || len(oldest) == 64*trimInterval { // in parts, if the bound was lowered
 			break
 		}
-		if row.Organization != "" && !row.Kind.Outlives() {
+		if row.Organization != "" && !row.Kind.OutlivesOrganization() {
 			oldest, excess = append(oldest, row), excess-row.Size()
 		}
 	}
 	for _, row := range oldest {
 		if o, ok := s.Write(row.Organization); ok {
 			s.dropEvent(o, row)
-			o.feed.lost = row.Last()
+			o.feed.droppedUpTo = row.LastPosition()
 		}
 	}
 }
 
-// isGone reports whether a row tells that a user or group was deleted: later ones may still call it by its number.
-func isGone(row *directory.EventRow) bool {
+// isDeletionEvent reports whether a row tells that a user or group was deleted: later ones may still call it by its number.
+func isDeletionEvent(row *directory.EventRow) bool {
 	return row.Kind == directory.UserDeleted || row.Kind == directory.GroupDeleted
 }
 
-// emptyEvents leaves of the events about people who are erased their places and ids.
-func (s *State) emptyEvents(o *Organization, erased []*directory.User) {
+// redactEvents leaves of the events about people who are erased their places and ids.
+func (s *State) redactEvents(o *Organization, erased []*directory.User) {
 	if len(erased) == 0 {
 		return
 	}
@@ -231,32 +231,32 @@ func (s *State) emptyEvents(o *Organization, erased []*directory.User) {
 	for _, user := range erased {
 		numbers[user.Number] = true
 	}
-	var named []*directory.EventRow
+	var matching []*directory.EventRow
 	for row := range o.events.rows.All() {
 		if row.User != nil && numbers[row.Number] {
-			named = append(named, row)
+			matching = append(matching, row)
 		}
 	}
-	for _, row := range named {
+	for _, row := range matching {
 		s.dropEvent(o, row)
-		bare := *row
-		bare.User, bare.Phone = nil, nil
-		s.addEvent(o, &bare)
+		redacted := *row
+		redacted.User, redacted.Phone = nil, nil
+		s.addEvent(o, &redacted)
 	}
 }
 
-func (c *checker) feed(v *View, o *Organization) {
-	size, gone := 0, 0
+func (c *checker) checkFeed(v *View, o *Organization) {
+	size, deletions := 0, 0
 	for row := range o.events.rows.All() {
 		size += row.Size()
-		if isGone(row) {
-			gone++
-			same(c, "events about what is gone", o.feed.gone, row)
+		if isDeletionEvent(row) {
+			deletions++
+			assertIndexed(c, "events about what is gone", o.feed.deletions, row)
 		}
-		same(c, "events of the region", v.events.rows, row)
-		c.holds(row.Seq <= v.seq && row.Organization == o.record.ID, "an event at %d is of the future or of another organization", row.Seq)
-		c.holds(o.feed.lost.Before(row.EventPosition), "an event at %d should be gone", row.Seq)
+		assertIndexed(c, "events of the region", v.events.rows, row)
+		c.assert(row.Seq <= v.seq && row.Organization == o.record.ID, "an event at %d is of the future or of another organization", row.Seq)
+		c.assert(o.feed.droppedUpTo.Before(row.EventPosition), "an event at %d should be gone", row.Seq)
 	}
-	c.equal("size of the feed", o.feed.size, size)
-	c.equal("events about what is gone", o.feed.gone.Len(), gone)
+	c.assertCount("size of the feed", o.feed.size, size)
+	c.assertCount("events about what is gone", o.feed.deletions.Len(), deletions)
 }

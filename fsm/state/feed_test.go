@@ -9,24 +9,24 @@ import (
 	"domicile/fsm/wire"
 )
 
-func TestEvents_ofAllOrganizations_bounded(t *testing.T) {
-	s := New(home)
+func TestRegionEvents_bounded(t *testing.T) {
+	s := New(testIdentity)
 	s.level = wire.SixthLevel
-	_, each := s.settings.EventBounds()
-	nearlyFull := strings.Repeat("x", each-1000)
-	for i := range trimEvery {
+	_, maxSize := s.settings.EventLimits()
+	nearlyFull := strings.Repeat("x", maxSize-1000)
+	for i := range trimInterval {
 		id := directory.OrganizationID(fmt.Sprint(i))
 		s.PutOrganization(&directory.Organization{ID: id})
 		o, _ := s.Write(id)
 		s.AddEvents(o, []*directory.EventRow{{EventPosition: directory.EventPosition{Seq: s.NextSeq()}, Organization: id, Kind: directory.TeamCreated, Name: nearlyFull}})
 	}
 	before := s.Publish()
-	if s.Begin(1); s.events.rows.Len() != trimEvery {
+	if s.Begin(1); s.events.rows.Len() != trimInterval {
 		t.Error("events are dropped that a node of an older release keeps")
 	}
 	s.level = wire.SeventhLevel
 	s.Begin(2)
-	if kept, lost := s.events.rows.Len(), s.EventsLost(); kept != directory.FullFeeds || lost.Seq != trimEvery-directory.FullFeeds || before.EventsLost().Seq != 0 {
-		t.Errorf("%d are kept, after %+v", kept, lost)
+	if count, dropped := s.events.rows.Len(), s.EventsDroppedUpTo(); count != directory.MaxFullFeeds || dropped.Seq != trimInterval-directory.MaxFullFeeds || before.EventsDroppedUpTo().Seq != 0 {
+		t.Errorf("%d are kept, after %+v", count, dropped)
 	}
 }

@@ -13,10 +13,10 @@ func (v *View) Fork() *State {
 	return s
 }
 
-// Draft is Fork for changes to one organization that no event will tell of, such as those before it is archived.
-func (v *View) Draft(of *Organization) (*State, *Organization) {
+// ForkOrganization is Fork for changes to one organization that no event will tell of, such as those before it is archived.
+func (v *View) ForkOrganization(org *Organization) (*State, *Organization) {
 	s := v.Fork()
-	o, _ := s.Write(of.record.ID)
+	o, _ := s.Write(org.record.ID)
 	o.changes = nil
 	return s, o
 }

@@ -15,23 +15,23 @@ import (
 //	succeeded  a new group has taken over (Successor); it only leads old losses to that group
 
 var (
-	formerGroups = declare(table[*directory.FormerGroup]{
+	formerGroups = declareTable(table[*directory.FormerGroup]{
 		frame: frameFormerGroup, fields: record.FormerGroup,
 		order:   func(a, b *directory.FormerGroup) bool { return a.Group.Number < b.Group.Number },
-		indexes: []*index[*directory.FormerGroup]{formerByExternalID, formerByEnd, formerByName},
+		indexes: []*index[*directory.FormerGroup]{formerByExternalID, formerByExpiry, formerByName},
 	})
 	formerByExternalID = &index[*directory.FormerGroup]{
-		only: func(f *directory.FormerGroup) bool { return f.Group.ExternalID != "" && f.Successor == 0 },
+		filter: func(f *directory.FormerGroup) bool { return f.Group.ExternalID != "" && f.Successor == 0 },
 		less: func(a, b *directory.FormerGroup) bool {
 			return a.Group.ExternalID < b.Group.ExternalID || a.Group.ExternalID == b.Group.ExternalID && a.Group.Number < b.Group.Number
 		}}
-	formerByEnd = &index[*directory.FormerGroup]{
-		only: func(f *directory.FormerGroup) bool { return !f.Stands },
+	formerByExpiry = &index[*directory.FormerGroup]{
+		filter: func(f *directory.FormerGroup) bool { return !f.InUse },
 		less: func(a, b *directory.FormerGroup) bool {
 			return a.Deleted < b.Deleted || a.Deleted == b.Deleted && a.Group.Number < b.Group.Number
 		}}
 	formerByName = &index[*directory.FormerGroup]{
-		only: func(f *directory.FormerGroup) bool { return f.Stands },
+		filter: func(f *directory.FormerGroup) bool { return f.InUse },
 		less: func(a, b *directory.FormerGroup) bool {
 			x, y := &a.Group, &b.Group
 			return x.DisplayNameKey < y.DisplayNameKey || x.DisplayNameKey == y.DisplayNameKey && x.Number < y.Number
@@ -41,7 +41,7 @@ var (
 // FormerGroup finds the group with an externalId that was deleted last, and has no successor.
 func (o *Organization) FormerGroup(externalID string, now directory.Time) (found *directory.FormerGroup, ok bool) {
 	pivot := &directory.FormerGroup{Group: directory.Group{ExternalID: externalID}}
-	for former := range tree.While(tree.From(formerGroups.by(o, formerByExternalID), pivot), func(f *directory.FormerGroup) bool { return f.Group.ExternalID == externalID }) {
+	for former := range tree.While(tree.From(formerGroups.byIndex(o, formerByExternalID), pivot), func(f *directory.FormerGroup) bool { return f.Group.ExternalID == externalID }) {
 		if !former.Expired(now) && (found == nil || former.Deleted >= found.Deleted) {
 			found = former
 		}
@@ -50,20 +50,20 @@ func (o *Organization) FormerGroup(externalID string, now directory.Time) (found
 }
 
 // PutFormerGroup remembers a deleted group. It forgets the oldest ones if there are too many, and expired ones unless stays renews them.
-func (o *Organization) PutFormerGroup(former *directory.FormerGroup, now directory.Time, stays func(*directory.FormerGroup) bool) {
+func (o *Organization) PutFormerGroup(former *directory.FormerGroup, now directory.Time, shouldRenew func(*directory.FormerGroup) bool) {
 	o.putFormerGroup(former)
 	for {
-		ends := formerGroups.by(o, formerByEnd)
-		oldest, ok := ends.Min()
-		many := ends.Len() > directory.MaxFormerGroups
-		if !ok || !oldest.Expired(now) && !many {
+		byExpiry := formerGroups.byIndex(o, formerByExpiry)
+		oldest, ok := byExpiry.Min()
+		overLimit := byExpiry.Len() > directory.MaxFormerGroups
+		if !ok || !oldest.Expired(now) && !overLimit {
 			return
 		}
 		o.dropFormerGroup(oldest)
-		if !many && stays(oldest) {
-			again := *oldest
-			again.Deleted = now
-			o.putFormerGroup(&again)
+		if !overLimit && shouldRenew(oldest) {
+			renewed := *oldest
+			renewed.Deleted = now
+			o.putFormerGroup(&renewed)
 		}
 	}
 }
@@ -76,15 +76,15 @@ func (o *Organization) putFormerGroup(former *directory.FormerGroup) {
 		o.dropFormerGroup(old)
 	}
 	formerGroups.Put(o, former)
-	if former.Stands {
+	if former.InUse {
 		tree.Set(&o.access.groups, teamRow{former.Group.Team, former.Group.Number})
 	}
 }
 
-// Succeed puts another group in the place of a deleted one.
-func (o *Organization) Succeed(former *directory.FormerGroup, group directory.Number) {
+// SetSuccessor puts another group in the place of a deleted one.
+func (o *Organization) SetSuccessor(former *directory.FormerGroup, group directory.Number) {
 	next := *former
-	next.Successor, next.Stands = group, false
+	next.Successor, next.InUse = group, false
 	o.putFormerGroup(&next)
 	o.moveRestored(former.Group.Number, group)
 }
@@ -92,7 +92,7 @@ func (o *Organization) Succeed(former *directory.FormerGroup, group directory.Nu
 func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
 	o.touchTeam(former.Group.Team)
 	formerGroups.Delete(o, former)
-	if former.Stands {
+	if former.InUse {
 		tree.Delete(&o.access.groups, teamRow{team: former.Group.Team})
 	}
 }
@@ -100,24 +100,24 @@ func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
 // TouchTeamsOfFormerGroups must precede a change of the rules. A deleted group with restored members has a team too, and without this
 // call the feed has no event when that team appears or disappears.
 func (o *Organization) TouchTeamsOfFormerGroups() {
-	for former := range formerGroups.by(o, formerByName).All() {
+	for former := range formerGroups.byIndex(o, formerByName).All() {
 		o.touchTeam(former.Group.Team)
 	}
 }
 
-// stand notes whether a deleted group has restored members.
-func (o *Organization) stand(group directory.Number, stands bool) {
+// setHasRestoredMembers notes whether a deleted group has restored members.
+func (o *Organization) setHasRestoredMembers(group directory.Number, hasMembers bool) {
 	former, ok := formerGroups.get(o, &directory.FormerGroup{Group: directory.Group{Number: group}})
-	if !ok || former.Stands == stands {
+	if !ok || former.InUse == hasMembers {
 		return
 	}
 	next := *former
-	next.Stands = stands
+	next.InUse = hasMembers
 	o.putFormerGroup(&next)
 }
 
-// GroupInPlace follows the successors of a group to the last one, which may be deleted too.
-func (o *Organization) GroupInPlace(n directory.Number) (*directory.Group, bool) {
+// ResolveGroup follows the successors of a group to the last one, which may be deleted too.
+func (o *Organization) ResolveGroup(n directory.Number) (*directory.Group, bool) {
 	for {
 		if group, ok := o.GroupByNumber(n); ok {
 			return group, true
@@ -133,14 +133,14 @@ func (o *Organization) GroupInPlace(n directory.Number) (*directory.Group, bool)
 	}
 }
 
-// LeadingGroupsFromName is GroupsFromName with the deleted groups that have restored members.
-func (o *Organization) LeadingGroupsFromName(key string) iter.Seq[*directory.Group] {
-	there := o.GroupsFromName(key)
-	standing := formerGroups.by(o, formerByName)
-	if standing.Len() == 0 {
-		return there
+// EffectiveGroupsFromName is GroupsFromName with the deleted groups that have restored members.
+func (o *Organization) EffectiveGroupsFromName(key string) iter.Seq[*directory.Group] {
+	existing := o.GroupsFromName(key)
+	withRestored := formerGroups.byIndex(o, formerByName)
+	if withRestored.Len() == 0 {
+		return existing
 	}
-	from := tree.From(standing, &directory.FormerGroup{Group: directory.Group{DisplayNameKey: key}})
-	former := tree.Pick(from, func(f *directory.FormerGroup) (*directory.Group, bool) { return &f.Group, true })
-	return tree.Merge(there, former, func(former, group *directory.Group) bool { return former.DisplayNameKey < group.DisplayNameKey })
+	from := tree.From(withRestored, &directory.FormerGroup{Group: directory.Group{DisplayNameKey: key}})
+	former := tree.MapWhile(from, func(f *directory.FormerGroup) (*directory.Group, bool) { return &f.Group, true })
+	return tree.Merge(existing, former, func(former, group *directory.Group) bool { return former.DisplayNameKey < group.DisplayNameKey })
 }

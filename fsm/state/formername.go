@@ -12,11 +12,11 @@ import (
 	"domicile/fsm/wire"
 )
 
-var formerNames = declare(table[*directory.FormerName]{
+var formerNames = declareTable(table[*directory.FormerName]{
 	frame: frameFormerName, fields: record.FormerName,
 	order:   func(a, b *directory.FormerName) bool { return a.User < b.User || a.User == b.User && a.Name < b.Name },
 	version: func(n *directory.FormerName) uint64 { return n.Seq },
-	forget: func(t *table[*directory.FormerName], e *erasure) {
+	onErase: func(t *table[*directory.FormerName], e *erasure) {
 		t.deleteAll(e.organization, formerNamesIn(t, e.organization, e.user.ID))
 	},
 })
@@ -29,8 +29,8 @@ func (o *Organization) formerNamesOf(user directory.ResourceID) iter.Seq[*direct
 	return formerNamesIn(formerNames, o, user)
 }
 
-// NoteFormerNames records the user name, addresses and external id that a user has lost since old was replaced.
-func (s *State) NoteFormerNames(o *Organization, old *directory.User) {
+// RecordFormerNames records the user name, addresses and external id that a user has lost since old was replaced.
+func (s *State) RecordFormerNames(o *Organization, old *directory.User) {
 	if s.level < wire.TenthLevel {
 		return
 	}
@@ -41,14 +41,14 @@ func (s *State) NoteFormerNames(o *Organization, old *directory.User) {
 	if old.ExternalID != "" && old.ExternalID != user.ExternalID {
 		s.putFormerName(o, old.ID, old.ExternalID, true)
 	}
-	note := func(name string) {
+	addIfRemoved := func(name string) {
 		if name != user.UserNameKey && !slices.Contains(user.Emails, name) {
 			s.putFormerName(o, old.ID, name, false)
 		}
 	}
-	note(old.UserNameKey)
+	addIfRemoved(old.UserNameKey)
 	for _, address := range old.Emails {
-		note(address)
+		addIfRemoved(address)
 	}
 }
 
@@ -62,8 +62,8 @@ func (s *State) putFormerName(o *Organization, user directory.ResourceID, name s
 	}
 }
 
-func (c *checker) formerNames(o *Organization) {
+func (c *checker) checkFormerNames(o *Organization) {
 	for former := range formerNames.all(o) {
-		c.holds(o.Taken(former.User), "user %s has a former name and does not exist", former.User)
+		c.assert(o.IDInUse(former.User), "user %s has a former name and does not exist", former.User)
 	}
 }

@@ -7,13 +7,13 @@ import (
 )
 
 // Freezes has the organizations that are about to be deleted. The table declares no owner, so that a freeze is not part of the copy.
-var Freezes = declare(table[*directory.Freeze]{
+var Freezes = declareTable(table[*directory.Freeze]{
 	frame: frameFreeze, fields: record.Freeze,
 	order:   func(a, b *directory.Freeze) bool { return a.Organization < b.Organization },
 	version: func(f *directory.Freeze) uint64 { return f.Seq },
-	end:     func(f *directory.Freeze) directory.Time { return f.Expires },
+	expiry:  func(f *directory.Freeze) directory.Time { return f.Expires },
 
-	impersonal: "It has the ids of organizations.",
+	nothingToErase: "It has the ids of organizations.",
 })
 
 // Freeze returns the active freeze of an organization.

@@ -10,18 +10,18 @@ import (
 )
 
 var (
-	grants = declare(table[*directory.Grant]{
+	grants = declareTable(table[*directory.Grant]{
 		frame: frameGrant, fields: record.Grant,
 		order:        lessGrant,
 		indexes:      []*index[*directory.Grant]{grantsByTeam, overrides},
-		end:          func(g *directory.Grant) directory.Time { return g.Expires },
+		expiry:       func(g *directory.Grant) directory.Time { return g.Expires },
 		organization: func(g *directory.Grant) directory.OrganizationID { return g.Organization },
 	})
 	grantsByTeam = &index[*directory.Grant]{
-		only: func(g *directory.Grant) bool { return g.Team != "" },
-		less: func(a, b *directory.Grant) bool { return a.Team < b.Team || a.Team == b.Team && lessGrant(a, b) },
+		filter: func(g *directory.Grant) bool { return g.Team != "" },
+		less:   func(a, b *directory.Grant) bool { return a.Team < b.Team || a.Team == b.Team && lessGrant(a, b) },
 	}
-	overrides = &index[*directory.Grant]{only: func(g *directory.Grant) bool { return g.Override }, less: lessGrant}
+	overrides = &index[*directory.Grant]{filter: func(g *directory.Grant) bool { return g.Override }, less: lessGrant}
 )
 
 func lessGrant(a, b *directory.Grant) bool { return directory.CompareGrants(a, b) < 0 }
@@ -41,7 +41,7 @@ func (o *Organization) GrantsIn(team directory.TeamID) iter.Seq[*directory.Grant
 
 // GrantsInAfter is GrantsIn from the first person above n.
 func (o *Organization) GrantsInAfter(team directory.TeamID, n directory.Number) iter.Seq[*directory.Grant] {
-	return tree.While(tree.From(grants.by(o, grantsByTeam), &directory.Grant{Team: team, User: n + 1}), func(g *directory.Grant) bool { return g.Team == team })
+	return tree.While(tree.From(grants.byIndex(o, grantsByTeam), &directory.Grant{Team: team, User: n + 1}), func(g *directory.Grant) bool { return g.Team == team })
 }
 
 // AllGrants iterates over everything that was given by hand, by person.
@@ -56,15 +56,15 @@ func (o *Organization) GrantsAfter(n directory.Number) iter.Seq[*directory.Grant
 func (o *Organization) GrantCount() int { return grants.Count(o) }
 
 // HasOverrides reports whether somebody's role in a team is overridden.
-func (o *Organization) HasOverrides() bool { return grants.by(o, overrides).Len() > 0 }
+func (o *Organization) HasOverrides() bool { return grants.byIndex(o, overrides).Len() > 0 }
 
 // Grant finds the grant that is about the same as another one.
-func (o *Organization) Grant(about *directory.Grant) (*directory.Grant, bool) {
-	return grants.get(o, about)
+func (o *Organization) Grant(key *directory.Grant) (*directory.Grant, bool) {
+	return grants.get(o, key)
 }
 
-// HasPlace reports whether something but an override puts a person in a team, deactivated people too.
-func (o *Organization) HasPlace(user *directory.User, team directory.TeamID, now directory.Time) bool {
+// IsInTeam reports whether something but an override puts a person in a team, deactivated people too.
+func (o *Organization) IsInTeam(user *directory.User, team directory.TeamID, now directory.Time) bool {
 	active := *user
 	active.Active = true
 	return slices.ContainsFunc(o.Access(&active, now).Teams, func(t directory.TeamAccess) bool { return t.ID == team })
@@ -78,13 +78,13 @@ func (s *State) PutGrant(o *Organization, grant *directory.Grant) {
 	}
 	grant.Organization = o.record.ID
 	grants.Put(o, grant)
-	o.countGiven(grant, 1)
+	o.countRestoredGrant(grant, 1)
 }
 
 func (s *State) dropGrant(o *Organization, grant *directory.Grant) {
 	o.touchPerson(grant.User)
 	if old, had := grants.Delete(o, grant); had {
-		o.countGiven(old, -1)
+		o.countRestoredGrant(old, -1)
 	}
 }
 
@@ -97,16 +97,16 @@ func (s *State) DropGrant(o *Organization, grant *directory.Grant) {
 	}
 }
 
-// ForgetGrants takes away all that a person was given, restored memberships too: nobody can bring the person back any more.
-func (s *State) ForgetGrants(o *Organization, user directory.Number) {
+// EraseGrants takes away all that a person was given, restored memberships too: nobody can bring the person back any more.
+func (s *State) EraseGrants(o *Organization, user directory.Number) {
 	for _, grant := range slices.Collect(o.GrantsOf(user)) {
 		s.DropGrant(o, grant)
 	}
-	o.EndRestoredFrom(0, user)
+	o.RemoveRestoredFromLoss(0, user)
 }
 
-// EndOverrides ends a person's overrides in teams that nothing else puts them in now.
-func (s *State) EndOverrides(o *Organization, number directory.Number) {
+// DropStaleOverrides ends a person's overrides in teams that nothing else puts them in now.
+func (s *State) DropStaleOverrides(o *Organization, number directory.Number) {
 	if !o.HasOverrides() {
 		return
 	}
@@ -114,27 +114,27 @@ func (s *State) EndOverrides(o *Organization, number directory.Number) {
 	if !ok {
 		return
 	}
-	of := tree.While(tree.From(grants.by(o, overrides), &directory.Grant{User: number}), func(g *directory.Grant) bool { return g.User == number })
-	for _, override := range slices.Collect(of) {
-		if !o.HasPlace(user, override.Team, s.at) {
+	userOverrides := tree.While(tree.From(grants.byIndex(o, overrides), &directory.Grant{User: number}), func(g *directory.Grant) bool { return g.User == number })
+	for _, override := range slices.Collect(userOverrides) {
+		if !o.IsInTeam(user, override.Team, s.at) {
 			s.dropGrant(o, override)
 		}
 	}
 }
 
-func (s *State) endGrant(o *Organization, grant *directory.Grant) {
+func (s *State) expireGrant(o *Organization, grant *directory.Grant) {
 	s.DropGrant(o, grant)
-	s.EndOverrides(o, grant.User)
+	s.DropStaleOverrides(o, grant.User)
 }
 
-func (c *checker) grants(v *View, o *Organization) {
+func (c *checker) checkGrants(v *View, o *Organization) {
 	deleted := deletedNumbers(o)
 	for grant := range o.AllGrants() {
-		_, kept := o.KeptTeam(grant.Team)
-		c.holds(kept || grant.Override || grant.Team == "", "somebody has a place by hand in team %s, which is not kept", grant.Team)
-		c.holds(grant.Validate() == nil, "user number %d was given what cannot be given", grant.User)
-		_, there := o.UserByNumber(grant.User)
-		c.holds(there || deleted[grant.User], "user number %d was given something and is not there", grant.User)
-		c.holds(grant.Team != "" || v.HasRole(grant.Role), "user number %d was given role %q, which is not there", grant.User, grant.Role)
+		_, stored := o.StoredTeam(grant.Team)
+		c.assert(stored || grant.Override || grant.Team == "", "somebody has a place by hand in team %s, which is not kept", grant.Team)
+		c.assert(grant.Validate() == nil, "user number %d was given what cannot be given", grant.User)
+		_, exists := o.UserByNumber(grant.User)
+		c.assert(exists || deleted[grant.User], "user number %d was given something and is not there", grant.User)
+		c.assert(grant.Team != "" || v.HasRole(grant.Role), "user number %d was given role %q, which is not there", grant.User, grant.Role)
 	}
 }

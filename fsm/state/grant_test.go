@@ -7,22 +7,22 @@ import (
 	"domicile/fsm/directory"
 )
 
-// grant adds a team with a member by hand, whose role is overridden, and a deleted group whose place may be taken.
-func grant(s *State, o *Organization) {
+// addAccessData adds a team with a member by hand, whose role is overridden, and a deleted group whose place may be taken.
+func addAccessData(s *State, o *Organization) {
 	o.PutTeam(&directory.Team{ID: "team", TeamFields: directory.TeamFields{Name: "Team"}, NameKey: "team", Version: 1})
 	s.PutGrant(o, &directory.Grant{User: 1, Team: "team", Role: directory.RoleMember, Expires: 9000})
 	s.PutGrant(o, &directory.Grant{User: 1, Team: "team", Override: true, Role: directory.RoleAdministrator})
 	s.PutGrant(o, &directory.Grant{User: 2, Role: directory.RoleOwner})
 	o.PutFormerGroup(&directory.FormerGroup{Group: directory.Group{ID: "group-9", Number: 900, ExternalID: "external"}, Deleted: 1000}, 1000, nil)
 	o.PutFormerGroup(&directory.FormerGroup{Group: directory.Group{ID: "group-8", Number: 901, Team: "former"}, Deleted: 1000}, 1000, nil)
-	o.Restore(0, 3, 901, 0)
+	o.RestoreMembership(0, 3, 901, 0)
 	Keys.Put(s, &directory.Key{Organization: "acme", ID: "key", Hash: directory.Hash{77}})
 	Invitations.Put(o, &directory.Invitation{Organization: "acme", User: "gone-0", Expires: 99_999})
 }
 
-func TestCheck_findsFaultsOfAccess(t *testing.T) {
+func TestCheck_detectsInconsistentAccess(t *testing.T) {
 	mapping := []directory.GroupTeam{{Group: "group-0", Team: "other", Role: directory.RoleMember}}
-	for name, sabotage := range map[string]func(*State, *Organization){
+	for name, corrupt := range map[string]func(*State, *Organization){
 		"grant to nobody":  func(s *State, o *Organization) { s.PutGrant(o, &directory.Grant{User: 99, Role: directory.RoleOwner}) },
 		"grant of no role": func(s *State, o *Organization) { s.PutGrant(o, &directory.Grant{User: 1, Role: "gone"}) },
 		"grant in no team": func(s *State, o *Organization) {
@@ -31,7 +31,7 @@ func TestCheck_findsFaultsOfAccess(t *testing.T) {
 		"grant of no role in team": func(s *State, o *Organization) {
 			s.PutGrant(o, &directory.Grant{User: 1, Team: "team", Role: directory.RoleOwner})
 		},
-		"group by team":          func(_ *State, o *Organization) { empty(&o.access.groups) },
+		"group by team":          func(_ *State, o *Organization) { clearTree(&o.access.groups) },
 		"settings of the future": func(_ *State, o *Organization) { o.PutAccess(&directory.AccessSettings{Version: 99}) },
 		"group to no team": func(_ *State, o *Organization) {
 			o.PutAccess(&directory.AccessSettings{Version: 1, Manual: directory.AccessRules{Teams: mapping}})
@@ -40,9 +40,9 @@ func TestCheck_findsFaultsOfAccess(t *testing.T) {
 			o.PutAccess(&directory.AccessSettings{Version: 1, Auto: directory.AccessRules{Roles: []directory.GroupRole{{Group: "group-0", Role: "gone"}}}})
 		},
 	} {
-		s, _ := small(t)
+		s, _ := newSampleState(t)
 		o, _ := s.Write("acme")
-		sabotage(s, o)
+		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: not found", name)
 		}
@@ -51,19 +51,19 @@ func TestCheck_findsFaultsOfAccess(t *testing.T) {
 
 // Grants that have ended go at the start of an entry, a bounded number at a time, and overrides with the last source.
 func TestBegin_sweepsGrants(t *testing.T) {
-	s, o := small(t)
+	s, o := newSampleState(t)
 	for i := range 300 {
 		o.PutTeam(&directory.Team{ID: directory.TeamID(fmt.Sprint("t", i)), TeamFields: directory.TeamFields{Name: "t"}, NameKey: fmt.Sprint("t", i)})
 		s.PutGrant(o, &directory.Grant{User: 3, Team: directory.TeamID(fmt.Sprint("t", i)), Role: directory.RoleMember, Expires: 9000})
 	}
 	for _, want := range []struct {
-		at   directory.Time
-		left int
+		at        directory.Time
+		remaining int
 	}{{8999, 303}, {9000, 46}, {9000, 1}} {
 		s.Begin(want.at)
 		view := s.Publish()
-		if o, _ := view.Organization("acme"); o.GrantCount() != want.left {
-			t.Errorf("at %d there are %d grants, want %d", want.at, o.GrantCount(), want.left)
+		if o, _ := view.Organization("acme"); o.GrantCount() != want.remaining {
+			t.Errorf("at %d there are %d grants, want %d", want.at, o.GrantCount(), want.remaining)
 		}
 		if err := view.Check(); err != nil {
 			t.Error(err)

@@ -9,60 +9,60 @@ import (
 // next begins, so that many removals are noticed even if they fall into two losses.
 
 type guard struct {
-	lately    tree.Of[lately] // by user
-	latelyEnd tree.Of[lately] // by (at, user)
-	gone      int             // of them, those whose account was deleted
+	recent       tree.Of[recentLoss] // by user
+	recentByTime tree.Of[recentLoss] // by (at, user)
+	deletedCount int                 // of them, those whose account was deleted
 }
 
-// lately is the last time that somebody lost something.
-type lately struct {
-	user directory.Number
-	at   directory.Time
-	gone bool
+// recentLoss is the last time that somebody lost something.
+type recentLoss struct {
+	user    directory.Number
+	at      directory.Time
+	deleted bool
 }
 
 func newGuard() guard {
 	return guard{
-		lately:    tree.New(func(a, b lately) bool { return a.user < b.user }),
-		latelyEnd: tree.New(func(a, b lately) bool { return a.at < b.at || a.at == b.at && a.user < b.user }),
+		recent:       tree.New(func(a, b recentLoss) bool { return a.user < b.user }),
+		recentByTime: tree.New(func(a, b recentLoss) bool { return a.at < b.at || a.at == b.at && a.user < b.user }),
 	}
 }
 
-// NoteLately notes that somebody lost something now, and whether the account is gone.
-func (o *Organization) NoteLately(user directory.Number, gone bool, now directory.Time) {
-	row := lately{user, now, gone}
-	if old, ok := tree.Set(&o.losses.lately, row); ok {
-		o.losses.forget(old)
+// AddRecentLoss notes that somebody lost something now, and whether the account is gone.
+func (o *Organization) AddRecentLoss(user directory.Number, deleted bool, now directory.Time) {
+	row := recentLoss{user, now, deleted}
+	if old, ok := tree.Set(&o.losses.recent, row); ok {
+		o.losses.unindex(old)
 	}
-	tree.Set(&o.losses.latelyEnd, row)
-	if gone {
-		o.losses.gone++
-	}
-}
-
-func (g *guard) forget(row lately) {
-	tree.Delete(&g.latelyEnd, row)
-	if row.gone {
-		g.gone--
+	tree.Set(&o.losses.recentByTime, row)
+	if deleted {
+		o.losses.deletedCount++
 	}
 }
 
-// CountLately counts the people who lost something after a time, and how many of them were deleted. It forgets the others.
-func (o *Organization) CountLately(after directory.Time) (people, gone int) {
+func (g *guard) unindex(row recentLoss) {
+	tree.Delete(&g.recentByTime, row)
+	if row.deleted {
+		g.deletedCount--
+	}
+}
+
+// CountRecentLosses counts the people who lost something after a time, and how many of them were deleted. It forgets the others.
+func (o *Organization) CountRecentLosses(after directory.Time) (users, deleted int) {
 	for {
-		oldest, ok := o.losses.latelyEnd.Min()
+		oldest, ok := o.losses.recentByTime.Min()
 		if !ok || oldest.at > after {
-			return o.losses.lately.Len(), o.losses.gone
+			return o.losses.recent.Len(), o.losses.deletedCount
 		}
-		tree.Delete(&o.losses.lately, oldest)
-		o.losses.forget(oldest)
+		tree.Delete(&o.losses.recent, oldest)
+		o.losses.unindex(oldest)
 	}
 }
 
-// ForgetLately starts a new count, after owner and operator were told.
-func (o *Organization) ForgetLately() { o.losses.guard = newGuard() }
+// ResetRecentLosses starts a new count, after owner and operator were told.
+func (o *Organization) ResetRecentLosses() { o.losses.guard = newGuard() }
 
-func (c *checker) guard(g *guard) {
-	c.equal("people who lost something lately", g.latelyEnd.Len(), g.lately.Len())
-	c.equal("of them who are gone", g.gone, countIf(g.lately.All(), func(row lately) bool { return row.gone }))
+func (c *checker) checkGuard(g *guard) {
+	c.assertCount("people who lost something lately", g.recentByTime.Len(), g.recent.Len())
+	c.assertCount("of them who are gone", g.deletedCount, countIf(g.recent.All(), func(row recentLoss) bool { return row.deleted }))
 }

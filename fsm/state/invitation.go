@@ -8,12 +8,12 @@ import (
 )
 
 // Invitations are the open ones, by person.
-var Invitations = declare(table[*directory.Invitation]{
+var Invitations = declareTable(table[*directory.Invitation]{
 	frame: frameInvitation, fields: record.Invitation,
 	order:        func(a, b *directory.Invitation) bool { return a.User < b.User },
-	end:          func(i *directory.Invitation) directory.Time { return i.Expires },
+	expiry:       func(i *directory.Invitation) directory.Time { return i.Expires },
 	organization: func(i *directory.Invitation) directory.OrganizationID { return i.Organization },
-	forget: func(t *table[*directory.Invitation], e *erasure) {
+	onErase: func(t *table[*directory.Invitation], e *erasure) {
 		t.Delete(e.organization, &directory.Invitation{User: e.user.ID})
 	},
 })
@@ -23,8 +23,8 @@ func (o *Organization) Invitation(user directory.ResourceID) (*directory.Invitat
 	return Invitations.get(o, &directory.Invitation{User: user})
 }
 
-// Invited iterates over the people who have an open invitation and one of these folded addresses as user name.
-func (o *Organization) Invited(addresses ...string) iter.Seq[*directory.User] {
+// InvitedUsers iterates over the people who have an open invitation and one of these folded addresses as user name.
+func (o *Organization) InvitedUsers(addresses ...string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for _, address := range addresses {
 			user, ok := o.UserByName(address)
@@ -45,14 +45,14 @@ func (s *State) DropInvitation(o *Organization, user directory.ResourceID) {
 
 // RemoveInvited erases somebody who was invited and never came. Nobody asked for that, so an import may still add the person. heir is the user
 // who is about to take their place, or nil.
-func (s *State) RemoveInvited(o *Organization, user, heir *directory.User) {
+func (s *State) RemoveInvited(o *Organization, user, successor *directory.User) {
 	s.DeleteUser(o, user)
-	s.ForgetCredentials(o, user.UserNameKey)
-	s.newErasure(o, user, heir).run()
+	s.DeleteStaleCredentials(o, user.UserNameKey)
+	s.newErasure(o, user, successor).run()
 }
 
-// endInvitation removes somebody who did not come in time, deleted or not.
-func (s *State) endInvitation(o *Organization, invitation *directory.Invitation) {
+// expireInvitation removes somebody who did not come in time, deleted or not.
+func (s *State) expireInvitation(o *Organization, invitation *directory.Invitation) {
 	if user, ok := o.User(invitation.User); ok {
 		s.RemoveInvited(o, user, nil)
 	} else if deleted, ok := o.DeletedUser(invitation.User); ok {
@@ -60,10 +60,10 @@ func (s *State) endInvitation(o *Organization, invitation *directory.Invitation)
 	}
 }
 
-func (c *checker) invited(o *Organization) {
+func (c *checker) checkInvitations(o *Organization) {
 	for invitation := range Invitations.all(o) {
-		user, there := o.User(invitation.User)
+		user, exists := o.User(invitation.User)
 		_, deleted := o.DeletedUser(invitation.User)
-		c.holds(there && user.Source == directory.SourceInvited || deleted, "user %s is invited and is not there", invitation.User)
+		c.assert(exists && user.Source == directory.SourceInvited || deleted, "user %s is invited and is not there", invitation.User)
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // Keys of the region itself come first.
-var Keys = declare(table[*directory.Key]{
+var Keys = declareTable(table[*directory.Key]{
 	frame: frameKey, fields: record.Key,
 	order: func(a, b *directory.Key) bool {
 		return a.Organization < b.Organization || a.Organization == b.Organization && a.ID < b.ID
@@ -20,11 +20,13 @@ var Keys = declare(table[*directory.Key]{
 	hashes:       func(k *directory.Key) []directory.Hash { return []directory.Hash{k.Hash} },
 	organization: func(k *directory.Key) directory.OrganizationID { return k.Organization },
 
-	impersonal: "It names people by id.",
+	nothingToErase: "It names people by id.",
 })
 
 // KeyByHash finds a key of any organization and kind. The caller checks what it is good for and whether it has expired.
-func (t *tables) KeyByHash(hash directory.Hash) (*directory.Key, bool) { return Keys.find(t, hash) }
+func (t *tables) KeyByHash(hash directory.Hash) (*directory.Key, bool) {
+	return Keys.getByHash(t, hash)
+}
 
 // Key finds a key of an organization by its id, or one of the region itself.
 func (t *tables) Key(organization directory.OrganizationID, id directory.KeyID) (*directory.Key, bool) {
@@ -55,16 +57,16 @@ func (t *tables) KeyOfActor(organization directory.OrganizationID, actor string)
 // CreatorsOf returns the actors that a key descends from, as in directory.KeyFields.Creators; the list is never empty. A key from below
 // level 10 knows only its own creator, so its list starts at the first key that no longer exists.
 func (t *tables) CreatorsOf(key *directory.Key) []string {
-	var later []string
+	var chain []string
 	for len(key.Creators) == 0 {
 		creator, exists := t.KeyOfActor(key.Organization, key.Actor)
-		cycle := slices.Contains(later, key.Actor)
-		if later = slices.Insert(later, 0, key.Actor); !exists || cycle {
-			return later
+		cycle := slices.Contains(chain, key.Actor)
+		if chain = slices.Insert(chain, 0, key.Actor); !exists || cycle {
+			return chain
 		}
 		key = creator
 	}
-	return slices.Concat(key.Creators, later)
+	return slices.Concat(key.Creators, chain)
 }
 
 // KeyToRestore returns the fields with which a key of this view is created again in a ledger of the given level. They name its creators,

@@ -11,16 +11,16 @@ import (
 func (o *Organization) RenamePlan() (renames []directory.Rename, collisions []directory.RenameCollision) {
 	claims := make(map[string]*directory.User)
 	for user := range o.AllUsers() {
-		to, moves := user.RenameTarget()
-		if !moves {
+		to, needsRename := user.RenameTarget()
+		if !needsRename {
 			continue
 		}
-		with, claimed := claims[to]
+		other, claimed := claims[to]
 		if !claimed {
-			with = o.keeper(to)
+			other = o.userKeepingName(to)
 		}
-		if with != nil {
-			collisions = append(collisions, directory.RenameCollision{Address: to, User: user, With: with})
+		if other != nil {
+			collisions = append(collisions, directory.RenameCollision{Address: to, User: user, With: other})
 			continue
 		}
 		claims[to] = user
@@ -29,13 +29,13 @@ func (o *Organization) RenamePlan() (renames []directory.Rename, collisions []di
 	return renames, collisions
 }
 
-// keeper finds the user who has a name and would keep it, or nil.
-func (o *Organization) keeper(name string) *directory.User {
+// userKeepingName finds the user who has a name and would keep it, or nil.
+func (o *Organization) userKeepingName(name string) *directory.User {
 	holder, ok := o.UserByName(name)
 	if !ok {
 		return nil
 	}
-	if _, moves := holder.RenameTarget(); moves {
+	if _, needsRename := holder.RenameTarget(); needsRename {
 		return nil
 	}
 	return holder
@@ -45,7 +45,7 @@ func (o *Organization) keeper(name string) *directory.User {
 // another one had.
 func (o *Organization) RenameUsers(old, next []*directory.User) {
 	for _, user := range old {
-		tree.Delete(&o.usersName, user)
+		tree.Delete(&o.usersByName, user)
 	}
 	for i, user := range next {
 		o.addUser(old[i], user)

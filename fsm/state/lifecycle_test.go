@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/tree"
 )
 
-// live adds what happens to an organization: a staged change, two rows of the sync log, two deleted users.
-func live(s *State, o *Organization) {
+// addLifecycleData adds what happens to an organization: a staged change, two rows of the sync log, two deleted users.
+func addLifecycleData(s *State, o *Organization) {
 	StagedChanges.Put(o, &directory.StagedChange{ID: directory.ChangeID{1}, Organization: "acme", Expires: 7000, Parts: []directory.StagedPart{
 		{Add: []directory.Number{1, 2}, Remove: []directory.Number{3}}, {Remove: []directory.Number{4}},
 	}})
@@ -22,7 +22,7 @@ func live(s *State, o *Organization) {
 		},
 	}, 1000, 1)
 	o.AppendSync(&directory.SyncRow{Seq: 1, Ordinal: 1, At: 900, Status: 409, Detail: "taken", ScimType: "uniqueness"}, 1000, 1)
-	o.NoteNotified(1, 950)
+	o.SetNotified(1, 950)
 	for i, expires := range []directory.Time{8000, 0} {
 		id := directory.ResourceID(fmt.Sprintf("gone-%d", i))
 		s.PutDeleted(o, &directory.DeletedUser{
@@ -33,7 +33,7 @@ func live(s *State, o *Organization) {
 }
 
 func TestLifecycle_queries(t *testing.T) {
-	_, o := small(t)
+	_, o := newSampleState(t)
 	var deleted []directory.ResourceID
 	for found := range o.DeletedUsers() {
 		deleted = append(deleted, found.User.ID)
@@ -44,12 +44,12 @@ func TestLifecycle_queries(t *testing.T) {
 	}
 	row, _ := o.SyncRow(1, 0)
 	_, missing := o.SyncRow(2, 0)
-	gone, _ := o.DeletedUser("gone-0")
+	deletedUser, _ := o.DeletedUser("gone-0")
 	changes, numbers := o.StagedCounts()
 	for name, c := range map[string]struct{ got, want string }{
-		"deleted users":  {fmt.Sprint(deleted, DeletedUsers.Count(o), gone.Expires), "[gone-1 gone-0] 2 8000"},
-		"taken ids":      {fmt.Sprint(o.Taken("gone-0"), o.Taken("user-0"), o.Taken("group-0"), o.Taken("new")), "true true true false"},
-		"numbers":        {fmt.Sprint(o.Present([]directory.Number{1, 6, 9, 900})), "[1 6]"},
+		"deleted users":  {fmt.Sprint(deleted, DeletedUsers.Count(o), deletedUser.Expires), "[gone-1 gone-0] 2 8000"},
+		"taken ids":      {fmt.Sprint(o.IDInUse("gone-0"), o.IDInUse("user-0"), o.IDInUse("group-0"), o.IDInUse("new")), "true true true false"},
+		"numbers":        {fmt.Sprint(o.FilterExisting([]directory.Number{1, 6, 9, 900})), "[1 6]"},
 		"sync log":       {fmt.Sprint(rows, row.Request, missing), "[1 0]requestfalse"},
 		"sync counts":    {fmt.Sprint(o.SyncCounts()), fmt.Sprint(directory.SyncCounts{Rows: 2, Failures: 1, LastFailure: 900, Notified: 1, NotifiedAt: 950})},
 		"staged changes": {fmt.Sprint(changes, numbers), "1 4"},
@@ -60,9 +60,9 @@ func TestLifecycle_queries(t *testing.T) {
 	}
 }
 
-func TestCheck_findsLifecycleFaults(t *testing.T) {
-	gone := func(o *Organization) *directory.DeletedUser { found, _ := o.DeletedUser("gone-0"); return found }
-	for name, sabotage := range map[string]func(*State, *Organization){
+func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
+	deletedUser := func(o *Organization) *directory.DeletedUser { found, _ := o.DeletedUser("gone-0"); return found }
+	for name, corrupt := range map[string]func(*State, *Organization){
 		"staged elsewhere": func(s *State, o *Organization) {
 			StagedChanges.Put(o, &directory.StagedChange{ID: directory.ChangeID{1}, Organization: "other"})
 		},
@@ -71,16 +71,16 @@ func TestCheck_findsLifecycleFaults(t *testing.T) {
 				StagedChanges.Put(o, &directory.StagedChange{ID: directory.ChangeID{9, byte(n)}, Organization: "acme"})
 			}
 		},
-		"text of the sync log": func(_ *State, o *Organization) { o.sync.text++ },
+		"text of the sync log": func(_ *State, o *Organization) { o.sync.payloadBytes++ },
 		"row of the future":    func(_ *State, o *Organization) { o.AppendSync(&directory.SyncRow{Seq: 2}, 1000, 1) },
-		"text of no row":       func(_ *State, o *Organization) { tree.Set(&o.sync.texts, &syncText{seq: 1, ordinal: 9}) },
+		"text of no row":       func(_ *State, o *Organization) { tree.Set(&o.sync.payloads, &syncPayload{seq: 1, ordinal: 9}) },
 		"too much text": func(_ *State, o *Organization) {
 			o.sync.put(&directory.SyncRow{Seq: 1, Ordinal: 2, Document: string(make([]byte, directory.MaxSyncText))})
 		},
 		"uncounted failures":    func(_ *State, o *Organization) { o.sync.counts.Failures = 0 },
-		"deleted user is there": func(_ *State, o *Organization) { o.PutUser(nil, gone(o).User) },
+		"deleted user is there": func(_ *State, o *Organization) { o.PutUser(nil, deletedUser(o).User) },
 		"number taken": func(_ *State, o *Organization) {
-			o.PutUser(nil, &directory.User{ID: "new", Number: gone(o).User.Number, Source: directory.SourceSCIM})
+			o.PutUser(nil, &directory.User{ID: "new", Number: deletedUser(o).User.Number, Source: directory.SourceSCIM})
 		},
 		"deleted in the future": func(s *State, o *Organization) {
 			s.PutDeleted(o, &directory.DeletedUser{Organization: "acme", User: &directory.User{ID: "x", Number: o.NextNumber()}, Seq: 9})
@@ -89,12 +89,12 @@ func TestCheck_findsLifecycleFaults(t *testing.T) {
 			s.PutDeleted(o, &directory.DeletedUser{Organization: "other", User: &directory.User{ID: "x", Number: o.NextNumber()}, Seq: 1})
 		},
 	} {
-		s, _ := small(t)
+		s, _ := newSampleState(t)
 		if err := s.Publish().Check(); err != nil {
 			t.Fatal(err)
 		}
 		o, _ := s.Write("acme")
-		sabotage(s, o)
+		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: not found", name)
 		}
@@ -102,17 +102,17 @@ func TestCheck_findsLifecycleFaults(t *testing.T) {
 }
 
 // Whatever is over leaves at its time, and what is not stays.
-func TestBegin_sweepsLifecycle(t *testing.T) {
-	s, _ := small(t)
+func TestBegin_sweepsStagedChangesAndDeletedUsers(t *testing.T) {
+	s, _ := newSampleState(t)
 	for _, c := range []struct {
-		at                 directory.Time
-		staged, deletedAll int
+		at              directory.Time
+		staged, deleted int
 	}{{6999, 1, 2}, {7000, 0, 2}, {7999, 0, 2}, {8000, 0, 1}, {1 << 60, 0, 1}} {
 		s.Begin(c.at)
 		view := s.Publish()
 		o, _ := view.Organization("acme")
-		if staged, _ := o.StagedCounts(); staged != c.staged || DeletedUsers.Count(o) != c.deletedAll {
-			t.Errorf("at %d: %d staged changes and %d deleted users, want %d and %d", c.at, staged, DeletedUsers.Count(o), c.staged, c.deletedAll)
+		if staged, _ := o.StagedCounts(); staged != c.staged || DeletedUsers.Count(o) != c.deleted {
+			t.Errorf("at %d: %d staged changes and %d deleted users, want %d and %d", c.at, staged, DeletedUsers.Count(o), c.staged, c.deleted)
 		}
 		if err := view.Check(); err != nil {
 			t.Error(err)
@@ -123,7 +123,7 @@ func TestBegin_sweepsLifecycle(t *testing.T) {
 // The sync log stays within its bounds whatever comes, is the same when it was restored in between, and forgets the oldest
 // first.
 func TestSyncLog_bounded(t *testing.T) {
-	s := New(home)
+	s := New(testIdentity)
 	s.PutOrganization(&directory.Organization{ID: "acme"})
 	for i := range 3 * directory.MaxSyncRows {
 		o, _ := s.Write("acme")
@@ -142,7 +142,7 @@ func TestSyncLog_bounded(t *testing.T) {
 		if err := view.Check(); err != nil {
 			t.Fatal(err)
 		}
-		restored, err := Restore(bytes.NewReader(snapshotOf(t, s)), home, 1)
+		restored, err := Restore(bytes.NewReader(takeSnapshot(t, s)), testIdentity, 1)
 		if err != nil || restored.Publish().Digest() != view.Digest() {
 			t.Fatalf("row %d: the restored log differs (%v)", i, err)
 		}
@@ -151,33 +151,33 @@ func TestSyncLog_bounded(t *testing.T) {
 		}
 	}
 	o, _ := s.Publish().Organization("acme")
-	rows, kept, text := slices.Collect(o.SyncLog()), true, 0
+	rows, expectPayload, payloadBytes := slices.Collect(o.SyncLog()), true, 0
 	for i, row := range rows {
 		if i > 0 && row.Seq != rows[i-1].Seq-1 {
 			t.Fatalf("row %d follows row %d", row.Seq, rows[i-1].Seq)
 		}
-		if bare := row.Operations == "" && row.Document == ""; bare && row.Seq%3 != 1 {
-			kept = false
-		} else if !bare && !kept {
+		if noPayload := row.Operations == "" && row.Document == ""; noPayload && row.Seq%3 != 1 {
+			expectPayload = false
+		} else if !noPayload && !expectPayload {
 			t.Fatalf("row %d has a text and a newer one has not", row.Seq)
 		}
-		text += row.Text()
+		payloadBytes += row.TextSize()
 		if row.Name != "name" {
 			t.Errorf("row %d lost its name", row.Seq)
 		}
 	}
-	if len(rows) != directory.MaxSyncRows || kept || text < directory.MaxSyncText-3000 || text > directory.MaxSyncText {
-		t.Errorf("%d rows with %d bytes of text", len(rows), text)
+	if len(rows) != directory.MaxSyncRows || expectPayload || payloadBytes < directory.MaxSyncText-3000 || payloadBytes > directory.MaxSyncText {
+		t.Errorf("%d rows with %d bytes of text", len(rows), payloadBytes)
 	}
 	o, _ = s.Write("acme")
-	o.AppendSync(&directory.SyncRow{Seq: s.NextSeq(), At: 2900 + directory.SyncLogLife}, 2900+directory.SyncLogLife, 1)
+	o.AppendSync(&directory.SyncRow{Seq: s.NextSeq(), At: 2900 + directory.SyncLogRetention}, 2900+directory.SyncLogRetention, 1)
 	if got := o.SyncCounts().Rows; got != 100 {
 		t.Errorf("%d rows are younger than the bound, want 100", got)
 	}
 }
 
 func TestPutDeleted_bounded(t *testing.T) {
-	s, o := small(t)
+	s, o := newSampleState(t)
 	for i := range directory.MaxDeletedUsers {
 		id := directory.ResourceID(fmt.Sprint(i))
 		s.PutDeleted(o, &directory.DeletedUser{
@@ -194,9 +194,9 @@ func TestPutDeleted_bounded(t *testing.T) {
 	}
 }
 
-// people makes an organization of users that are given as name and primary address.
-func people(list ...[2]string) *Organization {
-	o := New(home).newOrganization(&directory.Organization{ID: "acme"})
+// newOrganizationWithUsers makes an organization of users that are given as name and primary address.
+func newOrganizationWithUsers(list ...[2]string) *Organization {
+	o := New(testIdentity).newOrganization(&directory.Organization{ID: "acme"})
 	for i, p := range list {
 		u := &directory.User{
 			ID: directory.ResourceID(fmt.Sprint(i)), Number: o.NextNumber(), Source: directory.SourceSCIM, UserNameKey: p[0],
@@ -214,7 +214,7 @@ func people(list ...[2]string) *Organization {
 
 func TestRenamePlan(t *testing.T) {
 	for name, c := range map[string]struct {
-		people              []([2]string)
+		users               []([2]string)
 		renames, collisions string
 	}{
 		"nobody":              {nil, "", ""},
@@ -230,16 +230,16 @@ func TestRenamePlan(t *testing.T) {
 		"chain that is stuck": {[][2]string{{"a", "b@x"}, {"b@x", "c@x"}, {"c@x", ""}}, "0:b@x ", "1:c@x:2 "},
 	} {
 		t.Run(name, func(t *testing.T) {
-			renames, collisions := people(c.people...).RenamePlan()
-			var got, stuck string
+			renames, collisions := newOrganizationWithUsers(c.users...).RenamePlan()
+			var gotRenames, gotCollisions string
 			for _, r := range renames {
-				got += fmt.Sprintf("%s:%s ", r.User.ID, r.To)
+				gotRenames += fmt.Sprintf("%s:%s ", r.User.ID, r.To)
 			}
 			for _, c := range collisions {
-				stuck += fmt.Sprintf("%s:%s:%s ", c.User.ID, c.Address, c.With.ID)
+				gotCollisions += fmt.Sprintf("%s:%s:%s ", c.User.ID, c.Address, c.With.ID)
 			}
-			if got != c.renames || stuck != c.collisions {
-				t.Errorf("renames %q, collisions %q; want %q and %q", got, stuck, c.renames, c.collisions)
+			if gotRenames != c.renames || gotCollisions != c.collisions {
+				t.Errorf("renames %q, collisions %q; want %q and %q", gotRenames, gotCollisions, c.renames, c.collisions)
 			}
 		})
 	}

@@ -14,20 +14,20 @@ import (
 type lossFrame struct {
 	directory.Loss
 	users, groups []directory.Number
-	by            []uint32 // Taking of each fact
-	takings       []directory.Taking
+	stepNumbers   []uint32 // Taking of each fact
+	steps         []directory.LossStep
 }
 
 func newLossFrame(o *Organization, loss *directory.Loss) *lossFrame {
 	frame := &lossFrame{Loss: *loss}
-	for fact := range o.Lost(loss.Seq, 0) {
-		frame.users, frame.groups, frame.by = append(frame.users, fact.User), append(frame.groups, fact.Group), append(frame.by, fact.Taking)
+	for fact := range o.LossFacts(loss.Seq, 0) {
+		frame.users, frame.groups, frame.stepNumbers = append(frame.users, fact.User), append(frame.groups, fact.Group), append(frame.stepNumbers, fact.Step)
 	}
-	for taking := range o.Takings(loss.Seq) {
-		frame.takings = append(frame.takings, *taking)
+	for step := range o.LossSteps(loss.Seq) {
+		frame.steps = append(frame.steps, *step)
 	}
-	if len(frame.takings) == 0 {
-		frame.by = nil // an older release's bytes
+	if len(frame.steps) == 0 {
+		frame.stepNumbers = nil // an older release's bytes
 	}
 	return frame
 }
@@ -39,20 +39,20 @@ func lossFields(f wire.Fields, l *lossFrame) {
 	wire.Text(f, &l.Actor)
 	wire.Uint(f, &l.People)
 	wire.Uint(f, &l.Memberships)
-	f.Bool(&l.Told)
+	f.Bool(&l.Notified)
 	f.Bool(&l.Partial)
 	wire.Text(f, &l.RestoredBy)
-	wire.Steps(f, &l.users)
+	wire.Deltas(f, &l.users)
 	wire.Uints(f, &l.groups)
 	f.Later(wire.SixthLevel, func(f wire.Fields) {
-		wire.Uint(f, &l.Given)
-		wire.Uint(f, &l.Takings)
-		wire.Uints(f, &l.by)
-		wire.List(f, &l.takings, takingFields)
+		wire.Uint(f, &l.Regranted)
+		wire.Uint(f, &l.Steps)
+		wire.Uints(f, &l.stepNumbers)
+		wire.List(f, &l.steps, lossStepFields)
 	})
 }
 
-func takingFields(f wire.Fields, t *directory.Taking) {
+func lossStepFields(f wire.Fields, t *directory.LossStep) {
 	wire.Uint(f, &t.Number)
 	wire.Int(f, &t.At)
 	wire.Text(f, &t.Actor)
@@ -60,7 +60,7 @@ func takingFields(f wire.Fields, t *directory.Taking) {
 	wire.Uint(f, &t.Cause)
 	wire.Uint(f, &t.Group)
 	wire.Text(f, &t.GroupName)
-	wire.Text(f, &t.Now)
+	wire.Text(f, &t.NewGroupName)
 	wire.Text(f, &t.Filter)
 	wire.Text(f, &t.Team)
 	wire.Text(f, &t.TeamName)
@@ -68,45 +68,45 @@ func takingFields(f wire.Fields, t *directory.Taking) {
 	wire.Text(f, &t.Role)
 }
 
-// put adds the loss that was read, with its facts.
-func (l *lossFrame) put(o *Organization) {
+// addTo adds the loss that was read, with its facts.
+func (l *lossFrame) addTo(o *Organization) {
 	o.PutLoss(&l.Loss)
 	people := make(map[uint32]int)
 	for i, user := range l.users {
-		fact := directory.Lost{User: user, Group: l.groups[i]}
-		if len(l.by) > 0 {
-			fact.Taking = l.by[i]
-			people[fact.Taking]++
+		fact := directory.LossFact{User: user, Group: l.groups[i]}
+		if len(l.stepNumbers) > 0 {
+			fact.Step = l.stepNumbers[i]
+			people[fact.Step]++
 		}
-		tree.Set(&o.losses.facts, lost{l.Seq, fact})
+		tree.Set(&o.losses.facts, lossFact{l.Seq, fact})
 	}
-	for i := range l.takings {
-		taking := &l.takings[i]
-		taking.Loss, taking.People = l.Seq, people[taking.Number]
-		tree.Set(&o.losses.takings, taking)
+	for i := range l.steps {
+		step := &l.steps[i]
+		step.Loss, step.People = l.Seq, people[step.Number]
+		tree.Set(&o.losses.steps, step)
 	}
 }
 
 // guardFrame has the restored memberships and the guard's count.
 type guardFrame struct {
-	restored []restored
-	lately   []lately
+	restored []restoredMembership
+	recent   []recentLoss
 }
 
 func newGuardFrame(o *Organization) *guardFrame {
-	return &guardFrame{slices.Collect(o.losses.restored.All()), slices.Collect(o.losses.lately.All())}
+	return &guardFrame{slices.Collect(o.losses.restored.All()), slices.Collect(o.losses.recent.All())}
 }
 
 func guardFields(f wire.Fields, g *guardFrame) {
-	wire.List(f, &g.restored, func(f wire.Fields, r *restored) {
+	wire.List(f, &g.restored, func(f wire.Fields, r *restoredMembership) {
 		wire.Uint(f, &r.user)
 		wire.Uint(f, &r.group)
 		wire.Uint(f, &r.loss)
 		wire.Uint(f, &r.since)
 	})
-	wire.List(f, &g.lately, func(f wire.Fields, l *lately) {
+	wire.List(f, &g.recent, func(f wire.Fields, l *recentLoss) {
 		wire.Uint(f, &l.user)
 		wire.Int(f, &l.at)
-		f.Bool(&l.gone)
+		f.Bool(&l.deleted)
 	})
 }

@@ -8,18 +8,20 @@ import (
 	"domicile/fsm/tree"
 )
 
-// pair is a membership as its group has it.
-type pair struct{ group, member directory.Number }
+// groupMember is a membership as its group has it.
+type groupMember struct{ group, member directory.Number }
 
-// container is a membership as its member has it.
-type container struct {
+// memberGroup is a membership as its member has it.
+type memberGroup struct {
 	member, group directory.Number
 	since         uint32 // Unix seconds; 0: before the fourth level
 }
 
-func lessPair(x, y pair) bool { return x.group < y.group || x.group == y.group && x.member < y.member }
+func lessGroupMember(x, y groupMember) bool {
+	return x.group < y.group || x.group == y.group && x.member < y.member
+}
 
-func lessContainer(x, y container) bool {
+func lessMemberGroup(x, y memberGroup) bool {
 	return x.member < y.member || x.member == y.member && x.group < y.group
 }
 
@@ -30,7 +32,7 @@ func (o *Organization) MembersOf(group directory.Number) iter.Seq[directory.Numb
 
 // Members returns the same at once, which is faster for large groups.
 func (o *Organization) Members(group directory.Number) (members []directory.Number) {
-	for p := range tree.From(o.members, pair{group, 1}) {
+	for p := range tree.From(o.members, groupMember{group, 1}) {
 		if p.group != group {
 			break
 		}
@@ -42,7 +44,7 @@ func (o *Organization) Members(group directory.Number) (members []directory.Numb
 // MembersAfter is MembersOf from the first number above n.
 func (o *Organization) MembersAfter(group, n directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
-		for p := range tree.From(o.members, pair{group, n + 1}) {
+		for p := range tree.From(o.members, groupMember{group, n + 1}) {
 			if p.group != group || !yield(p.member) {
 				return
 			}
@@ -53,7 +55,7 @@ func (o *Organization) MembersAfter(group, n directory.Number) iter.Seq[director
 // GroupsOf iterates over the numbers of the groups that a user or group is a direct member of, in their creation order.
 func (o *Organization) GroupsOf(member directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
-		for row := range tree.From(o.containers, container{member: member}) {
+		for row := range tree.From(o.memberGroups, memberGroup{member: member}) {
 			if row.member != member || !yield(row.group) {
 				return
 			}
@@ -64,7 +66,7 @@ func (o *Organization) GroupsOf(member directory.Number) iter.Seq[directory.Numb
 // MembershipsOf is GroupsOf with the groups themselves, and after them those in which the membership was restored.
 func (o *Organization) MembershipsOf(member directory.Number) iter.Seq[directory.Membership] {
 	return func(yield func(directory.Membership) bool) {
-		for row := range tree.From(o.containers, container{member: member}) {
+		for row := range tree.From(o.memberGroups, memberGroup{member: member}) {
 			if row.member != member {
 				break
 			}
@@ -73,14 +75,14 @@ func (o *Organization) MembershipsOf(member directory.Number) iter.Seq[directory
 			}
 		}
 		if o.losses.restored.Len() > 0 {
-			o.restoredOf(member, yield)
+			o.yieldRestored(member, yield)
 		}
 	}
 }
 
 // IsMember reports whether member is a direct member of group.
 func (o *Organization) IsMember(group, member directory.Number) bool {
-	_, ok := o.members.Get(pair{group, member})
+	_, ok := o.members.Get(groupMember{group, member})
 	return ok
 }
 
@@ -98,19 +100,19 @@ func (o *Organization) MembersUpTo(group directory.Number, limit int) int {
 
 // AddMember makes member a direct member of group since a second, and reports whether it was not. A restored membership has done its work.
 func (o *Organization) AddMember(group, member directory.Number, since uint32) bool {
-	joins := o.mayJoin(group, member)
+	joins := o.canRecordAsJoined(group, member)
 	if !joins && !o.IsMember(group, member) {
 		o.touchMember(group, member)
 	}
-	if _, had := tree.Set(&o.members, pair{group, member}); had {
+	if _, had := tree.Set(&o.members, groupMember{group, member}); had {
 		return false
 	}
 	if joins && o.changes != nil {
 		o.changes.Joined.Group, o.changes.Joined.Members = group, append(o.changes.Joined.Members, member)
 	}
-	tree.Set(&o.containers, container{member, group, since})
+	tree.Set(&o.memberGroups, memberGroup{member, group, since})
 	if o.losses.restored.Len() > 0 {
-		o.EndRestored(member, group)
+		o.RemoveRestored(member, group)
 	}
 	return true
 }
@@ -121,12 +123,12 @@ func (o *Organization) RemoveMember(group, member directory.Number) bool {
 		return false
 	}
 	o.touchMember(group, member)
-	tree.Delete(&o.members, pair{group, member})
-	tree.Delete(&o.containers, container{member: member, group: group})
+	tree.Delete(&o.members, groupMember{group, member})
+	tree.Delete(&o.memberGroups, memberGroup{member: member, group: group})
 	return true
 }
 
-func (o *Organization) leaveAll(member directory.Number) {
+func (o *Organization) removeFromAllGroups(member directory.Number) {
 	for _, group := range slices.Collect(o.GroupsOf(member)) {
 		o.RemoveMember(group, member)
 	}

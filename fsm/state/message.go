@@ -9,17 +9,17 @@ import (
 )
 
 var (
-	messages = declare(table[*directory.Message]{
+	messages = declareTable(table[*directory.Message]{
 		frame: frameMessage, fields: record.Message,
-		order:   lessMessage,
-		indexes: []*index[*directory.Message]{messagesToPeople},
-		most:    directory.MaxMessages,
-		forget:  forgetMessages,
+		order:      lessMessage,
+		indexes:    []*index[*directory.Message]{messagesByRecipient},
+		maxRecords: directory.MaxMessages,
+		onErase:    eraseMessages,
 	})
-	// messagesToPeople leaves out notices about the root user and break-glass addresses. They warn of a takeover, so no erasure may stop them.
-	messagesToPeople = &index[*directory.Message]{
-		only: func(m *directory.Message) bool {
-			return m.Kind == directory.MessageSetup || m.Kind == directory.MessageCredentials || m.Kind == directory.MessageUserMoved
+	// messagesByRecipient leaves out notices about the root user and break-glass addresses. They warn of a takeover, so no erasure may stop them.
+	messagesByRecipient = &index[*directory.Message]{
+		filter: func(m *directory.Message) bool {
+			return m.Kind == directory.MessageSetup || m.Kind == directory.MessageCredentials || m.Kind == directory.MessageUserEmailChanged
 		},
 		less: func(a, b *directory.Message) bool {
 			if a.Organization != b.Organization {
@@ -34,16 +34,16 @@ func lessMessage(a, b *directory.Message) bool {
 	return a.Seq < b.Seq || a.Seq == b.Seq && a.Ordinal < b.Ordinal
 }
 
-// forgetMessages drops the emails that wait for delivery to a person.
-func forgetMessages(t *table[*directory.Message], e *erasure) {
-	if !e.complete() {
+// eraseMessages drops the emails that wait for delivery to a person.
+func eraseMessages(t *table[*directory.Message], e *erasure) {
+	if !e.isFullErasure() {
 		return
 	}
 	org := e.organization.record.ID
 	for _, name := range e.names {
-		rows := tree.From(t.by(e.state, messagesToPeople), &directory.Message{Organization: org, Subject: name.text})
+		rows := tree.From(t.byIndex(e.state, messagesByRecipient), &directory.Message{Organization: org, Subject: name.value})
 		t.deleteAll(e.state, tree.While(rows, func(m *directory.Message) bool {
-			return m.Organization == org && m.Subject == name.text && e.covers(name, m.At, "")
+			return m.Organization == org && m.Subject == name.value && e.refersToPerson(name, m.At, "")
 		}))
 	}
 }
@@ -72,25 +72,25 @@ func (s *State) AckMessage(id directory.MessageID) bool {
 	return had
 }
 
-// dropMessages drops an organization's messages. What its applications are owed stays: its people are signed out there, too.
-func (s *State) dropMessages(id directory.OrganizationID) {
+// dropOrganizationMessages drops an organization's messages. What its applications are owed stays: its people are signed out there, too.
+func (s *State) dropOrganizationMessages(id directory.OrganizationID) {
 	messages.deleteFunc(s, func(m *directory.Message) bool { return m.Organization == id && m.Kind != directory.MessageLogout })
 }
 
 // sweepMessages drops what waited for too long. It leaves the newest command's, so that a message's position is used once.
 func (s *State) sweepMessages() {
-	for range sweepMost {
+	for range maxSweep {
 		message, ok := messages.first(s)
-		if !ok || s.at < message.At+directory.MessageLife || message.Seq == s.seq {
+		if !ok || s.at < message.At+directory.MessageTTL || message.Seq == s.seq {
 			return
 		}
 		messages.Delete(s, message)
 	}
 }
 
-func (c *checker) messages(v *View) {
+func (c *checker) checkMessages(v *View) {
 	for message := range v.Messages() {
-		c.holds(message.Seq <= v.seq && message.At <= v.at, "message %d.%d is of the future", message.Seq, message.Ordinal)
-		c.holds(message.Kind != 0, "message %d.%d is of no kind", message.Seq, message.Ordinal)
+		c.assert(message.Seq <= v.seq && message.At <= v.at, "message %d.%d is of the future", message.Seq, message.Ordinal)
+		c.assert(message.Kind != 0, "message %d.%d is of no kind", message.Seq, message.Ordinal)
 	}
 }

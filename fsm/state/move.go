@@ -13,29 +13,29 @@ import (
 // Both tables name organizations that are not in this cluster, so they declare no owner.
 var (
 	// Moves has the latest move of each organization.
-	Moves = declare(table[*directory.Move]{
+	Moves = declareTable(table[*directory.Move]{
 		frame: frameMove, fields: record.Move,
 		order:   func(a, b *directory.Move) bool { return a.Organization < b.Organization },
 		version: func(m *directory.Move) uint64 { return m.Version },
-		end: func(m *directory.Move) directory.Time {
+		expiry: func(m *directory.Move) directory.Time {
 			if m.State != directory.MoveLeft {
 				return 0
 			}
-			return m.Modified + directory.ForwardingLife
+			return m.Modified + directory.ForwardingTTL
 		},
 
-		impersonal: "It has names of organizations and clusters.",
+		nothingToErase: "It has names of organizations and clusters.",
 	})
 	// ArchiveParts wait for the command that makes an organization of them.
-	ArchiveParts = declare(table[*directory.ArchivePart]{
+	ArchiveParts = declareTable(table[*directory.ArchivePart]{
 		frame: frameArchivePart, fields: record.ArchivePart,
 		order: func(a, b *directory.ArchivePart) bool {
 			return a.Organization < b.Organization || a.Organization == b.Organization && bytes.Compare(a.ID[:], b.ID[:]) < 0
 		},
-		end:  func(p *directory.ArchivePart) directory.Time { return p.Expires },
-		most: directory.MaxWaitingParts,
+		expiry:     func(p *directory.ArchivePart) directory.Time { return p.Expires },
+		maxRecords: directory.MaxPendingArchiveParts,
 
-		impersonal: "It has parts only of organizations that are not in this cluster, for a week at most.",
+		nothingToErase: "It has parts only of organizations that are not in this cluster, for a week at most.",
 	})
 )
 
@@ -51,13 +51,13 @@ func (t *tables) Move(id directory.OrganizationID) *directory.Move {
 	return noMove
 }
 
-// Frozen counts the organizations that take no writes because they are being moved.
-func (t *tables) Frozen() int {
+// FrozenCount counts the organizations that take no writes because they are being moved.
+func (t *tables) FrozenCount() int {
 	return countIf(Moves.all(t), func(m *directory.Move) bool { return m.State == directory.MoveFrozen })
 }
 
-// Left finds an organization that has left by its id, slug, domain or connection, unless one that is here has that name.
-func (t *tables) Left(name string) (last *directory.Move, found bool) {
+// MovedOrganization finds an organization that has left by its id, slug, domain or connection, unless one that is here has that name.
+func (t *tables) MovedOrganization(name string) (last *directory.Move, found bool) {
 	_, id := t.Organization(directory.OrganizationID(name))
 	_, slug := t.OrganizationBySlug(name)
 	_, domain := t.OrganizationByDomain(name)
@@ -65,17 +65,17 @@ func (t *tables) Left(name string) (last *directory.Move, found bool) {
 		return nil, false
 	}
 	for m := range Moves.all(t) {
-		named := string(m.Organization) == name || m.Slug == name || slices.Contains(m.Domains, name) ||
+		matches := string(m.Organization) == name || m.Slug == name || slices.Contains(m.Domains, name) ||
 			slices.Contains(m.Connections, directory.ConnectionID(name))
-		if named && m.State == directory.MoveLeft && (last == nil || last.Version < m.Version) {
+		if matches && m.State == directory.MoveLeft && (last == nil || last.Version < m.Version) {
 			last = m
 		}
 	}
 	return last, last != nil
 }
 
-// LeftWithReferenceID finds an organization that had a reference id when it left.
-func (t *tables) LeftWithReferenceID(id string) (*directory.Move, bool) {
+// MovedOrganizationByReferenceID finds an organization that had a reference id when it left.
+func (t *tables) MovedOrganizationByReferenceID(id string) (*directory.Move, bool) {
 	for m := range Moves.all(t) {
 		if id != "" && m.ReferenceID == id && m.State == directory.MoveLeft {
 			return m, true
@@ -84,14 +84,14 @@ func (t *tables) LeftWithReferenceID(id string) (*directory.Move, bool) {
 	return nil, false
 }
 
-// Leave removes an organization that is elsewhere now. Its API keys and webhooks stay, so that its applications learn where it is.
-func (s *State) Leave(o *Organization, move *directory.Move) {
+// RemoveMovedOrganization removes an organization that is elsewhere now. Its API keys and webhooks stay, so that its applications learn where it is.
+func (s *State) RemoveMovedOrganization(o *Organization, move *directory.Move) {
 	keys, webhooks := slices.Collect(s.KeysOf(o.record.ID)), slices.Collect(s.WebhooksOf(o.record.ID))
 	s.DeleteOrganization(o)
 	s.DropErasures(o.record.ID)
 	Moves.Put(s, move)
 	for _, key := range keys {
-		if key.Kind == directory.KeyOfProgram {
+		if key.Kind == directory.KeyAPI {
 			Keys.Put(s, key)
 		}
 	}
@@ -102,10 +102,10 @@ func (s *State) Leave(o *Organization, move *directory.Move) {
 	}
 }
 
-// abandon removes what the tables of the region have of an organization.
-func (s *State) abandon(id directory.OrganizationID) {
+// deleteFromRegionTables removes what the tables of the region have of an organization.
+func (s *State) deleteFromRegionTables(id directory.OrganizationID) {
 	for t := range tablesIn(regionParts) {
-		t.abandon(s, id)
+		t.deleteOrganization(s, id)
 	}
 	Moves.Delete(s, &directory.Move{Organization: id})
 }
@@ -120,8 +120,8 @@ func (t *tables) PartsOf(id directory.OrganizationID) iter.Seq[*directory.Archiv
 	return tree.While(ArchiveParts.from(t, &directory.ArchivePart{Organization: id}), func(p *directory.ArchivePart) bool { return p.Organization == id })
 }
 
-// WaitingBytes is the size of all parts that wait.
-func (t *tables) WaitingBytes() (size int) {
+// PendingArchiveBytes is the size of all parts that wait.
+func (t *tables) PendingArchiveBytes() (size int) {
 	for part := range ArchiveParts.all(t) {
 		size += len(part.Content)
 	}

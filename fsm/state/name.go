@@ -6,21 +6,21 @@ import (
 	"domicile/fsm/directory"
 )
 
-// NameAt returns the name of the person with a folded address, or "" if no person there has a name.
-func (o *Organization) NameAt(address string) string {
+// NameByEmail returns the name of the person with a folded address, or "" if no person there has a name.
+func (o *Organization) NameByEmail(address string) string {
 	for user := range o.UsersByEmail(address) {
-		if name := user.OwnName(); name != "" {
+		if name := user.PersonalName(); name != "" {
 			return name
 		}
 	}
 	return ""
 }
 
-// Acted returns the person whom invitations and the audit log name as who did something; nobody for the operator, for programs, and for
+// UserByActor returns the person whom invitations and the audit log name as who did something; nobody for the operator, for programs, and for
 // somebody who is not there any more.
-func (o *Organization) Acted(actor string) (*directory.User, bool) {
-	id, person := strings.CutPrefix(actor, "user:")
-	if !person {
+func (o *Organization) UserByActor(actor string) (*directory.User, bool) {
+	id, isUser := strings.CutPrefix(actor, "user:")
+	if !isUser {
 		return nil, false
 	}
 	return o.User(directory.ResourceID(id))
@@ -28,7 +28,7 @@ func (o *Organization) Acted(actor string) (*directory.User, bool) {
 
 // TeamName returns what people call a team; empty where there is none.
 func (o *Organization) TeamName(id directory.TeamID) string {
-	if team, ok := o.KeptTeam(id); ok {
+	if team, ok := o.StoredTeam(id); ok {
 		return team.Name
 	}
 	if group, ok := o.GroupOfTeam(id); ok {

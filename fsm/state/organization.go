@@ -14,24 +14,24 @@ type Organization struct {
 	record *directory.Organization
 	next   directory.Number // the next number to give out
 
-	users      tree.Records[directory.User]
-	usersName  tree.Of[*directory.User] // by userName key
-	usersExt   tree.Of[*directory.User] // by (externalId, number)
-	usersEmail tree.Of[emailRow]        // by (address, number)
-	groups     tree.Records[directory.Group]
-	groupsName tree.Of[*directory.Group] // by (displayName key, number)
-	groupsExt  tree.Of[*directory.Group]
-	members    tree.Of[pair]      // (group, member)
-	containers tree.Of[container] // (member, group)
+	users              tree.Records[directory.User]
+	usersByName        tree.Of[*directory.User] // by userName key
+	usersByExternalID  tree.Of[*directory.User] // by (externalId, number)
+	usersByEmail       tree.Of[emailRow]        // by (address, number)
+	groups             tree.Records[directory.Group]
+	groupsByName       tree.Of[*directory.Group] // by (displayName key, number)
+	groupsByExternalID tree.Of[*directory.Group]
+	members            tree.Of[groupMember] // (group, member)
+	memberGroups       tree.Of[memberGroup] // (member, group)
 
-	records        records  // of tables
-	spanning       *records // of the region: what is found from there; for writing only
-	schemasVersion uint64   // newest seq at which a schema was put or deleted
+	sets           recordSets  // of tables
+	parentSets     *recordSets // of the region: what is found from there; for writing only
+	schemasVersion uint64      // newest seq at which a schema was put or deleted
 
 	audit  auditLog
 	sync   syncLog
 	access access
-	names  tree.Shelves        // of users, by number
+	names  tree.SearchIndex    // of users, by number
 	sorted tree.Of[sortedName] // users
 	losses losses
 	feed   feed
@@ -46,34 +46,36 @@ type emailRow struct {
 
 func (s *State) newOrganization(org *directory.Organization) *Organization {
 	return &Organization{
-		record: org, next: 1, spanning: &s.records,
-		users: tree.NewRecords(func(u *directory.User) tree.Head {
-			return tree.Head{ID: u.ID, Number: u.Number, Source: u.Source, Active: u.Active}
+		record: org, next: 1, parentSets: &s.sets,
+		users: tree.NewRecords(func(u *directory.User) tree.RecordKeys {
+			return tree.RecordKeys{ID: u.ID, Number: u.Number, Source: u.Source, Active: u.Active}
 		}),
-		usersName: tree.New(func(a, b *directory.User) bool { return a.UserNameKey < b.UserNameKey }),
-		usersExt: tree.New(func(a, b *directory.User) bool {
+		usersByName: tree.New(func(a, b *directory.User) bool { return a.UserNameKey < b.UserNameKey }),
+		usersByExternalID: tree.New(func(a, b *directory.User) bool {
 			return a.ExternalID < b.ExternalID || a.ExternalID == b.ExternalID && a.Number < b.Number
 		}),
-		usersEmail: tree.New(func(a, b emailRow) bool {
+		usersByEmail: tree.New(func(a, b emailRow) bool {
 			return a.email < b.email || a.email == b.email && a.user.Number < b.user.Number
 		}),
-		groups: tree.NewRecords(func(g *directory.Group) tree.Head { return tree.Head{ID: g.ID, Number: g.Number, Source: g.Source} }),
-		groupsName: tree.New(func(a, b *directory.Group) bool {
+		groups: tree.NewRecords(func(g *directory.Group) tree.RecordKeys {
+			return tree.RecordKeys{ID: g.ID, Number: g.Number, Source: g.Source}
+		}),
+		groupsByName: tree.New(func(a, b *directory.Group) bool {
 			return a.DisplayNameKey < b.DisplayNameKey || a.DisplayNameKey == b.DisplayNameKey && a.Number < b.Number
 		}),
-		groupsExt: tree.New(func(a, b *directory.Group) bool {
+		groupsByExternalID: tree.New(func(a, b *directory.Group) bool {
 			return a.ExternalID < b.ExternalID || a.ExternalID == b.ExternalID && a.Number < b.Number
 		}),
-		members:    tree.New(lessPair),
-		containers: tree.New(lessContainer),
-		audit:      newAuditLog(),
-		sync:       newSyncLog(),
-		access:     newAccess(s.level),
-		names:      tree.NewShelves(),
-		sorted:     tree.New(lessSortedName),
-		losses:     newLosses(),
-		feed:       newFeed(),
-		events:     events{tree.New(lessEvent)},
+		members:      tree.New(lessGroupMember),
+		memberGroups: tree.New(lessMemberGroup),
+		audit:        newAuditLog(),
+		sync:         newSyncLog(),
+		access:       newAccess(s.level),
+		names:        tree.NewSearchIndex(),
+		sorted:       tree.New(lessSortedName),
+		losses:       newLosses(),
+		feed:         newFeed(),
+		events:       events{tree.New(lessEvent)},
 	}
 }
 
@@ -103,24 +105,24 @@ func (o *Organization) UserByNumber(n directory.Number) (*directory.User, bool) 
 
 // UserByName finds a user by the folded userName.
 func (o *Organization) UserByName(key string) (*directory.User, bool) {
-	return o.usersName.Get(&directory.User{UserNameKey: key})
+	return o.usersByName.Get(&directory.User{UserNameKey: key})
 }
 
 // UsersByNamePrefix iterates over the users whose folded userName starts with prefix, in the name's byte order.
 func (o *Organization) UsersByNamePrefix(prefix string) iter.Seq[*directory.User] {
-	return tree.While(tree.From(o.usersName, &directory.User{UserNameKey: prefix}),
+	return tree.While(tree.From(o.usersByName, &directory.User{UserNameKey: prefix}),
 		func(u *directory.User) bool { return strings.HasPrefix(u.UserNameKey, prefix) })
 }
 
 // UsersByExternalID iterates over the users with exactly this externalId, in creation order.
 func (o *Organization) UsersByExternalID(id string) iter.Seq[*directory.User] {
-	return tree.While(tree.From(o.usersExt, &directory.User{ExternalID: id}),
+	return tree.While(tree.From(o.usersByExternalID, &directory.User{ExternalID: id}),
 		func(u *directory.User) bool { return u.ExternalID == id })
 }
 
 // UsersByEmail iterates over the users that have the folded address among theirs, in creation order.
 func (o *Organization) UsersByEmail(email string) iter.Seq[*directory.User] {
-	return tree.Pick(tree.From(o.usersEmail, emailRow{email, &directory.User{}}), func(row emailRow) (*directory.User, bool) { return row.user, row.email == email })
+	return tree.MapWhile(tree.From(o.usersByEmail, emailRow{email, &directory.User{}}), func(row emailRow) (*directory.User, bool) { return row.user, row.email == email })
 }
 
 // Users iterates over the users of one source in creation order, from position index, counted from 0.
@@ -151,24 +153,24 @@ func (o *Organization) GroupByNumber(n directory.Number) (*directory.Group, bool
 
 // GroupsByName iterates over the groups with a folded displayName, in creation order.
 func (o *Organization) GroupsByName(key string) iter.Seq[*directory.Group] {
-	return tree.While(tree.From(o.groupsName, &directory.Group{DisplayNameKey: key}),
+	return tree.While(tree.From(o.groupsByName, &directory.Group{DisplayNameKey: key}),
 		func(g *directory.Group) bool { return g.DisplayNameKey == key })
 }
 
 // GroupsFromName iterates over the groups by name, from the first whose folded displayName is not before key.
 func (o *Organization) GroupsFromName(key string) iter.Seq[*directory.Group] {
-	return tree.From(o.groupsName, &directory.Group{DisplayNameKey: key})
+	return tree.From(o.groupsByName, &directory.Group{DisplayNameKey: key})
 }
 
 // GroupsByNamePrefix iterates over the groups whose folded displayName starts with prefix, in the name's byte order.
 func (o *Organization) GroupsByNamePrefix(prefix string) iter.Seq[*directory.Group] {
-	return tree.While(tree.From(o.groupsName, &directory.Group{DisplayNameKey: prefix}),
+	return tree.While(tree.From(o.groupsByName, &directory.Group{DisplayNameKey: prefix}),
 		func(g *directory.Group) bool { return strings.HasPrefix(g.DisplayNameKey, prefix) })
 }
 
 // GroupsByExternalID iterates over the groups with exactly this externalId, in creation order.
 func (o *Organization) GroupsByExternalID(id string) iter.Seq[*directory.Group] {
-	return tree.While(tree.From(o.groupsExt, &directory.Group{ExternalID: id}),
+	return tree.While(tree.From(o.groupsByExternalID, &directory.Group{ExternalID: id}),
 		func(g *directory.Group) bool { return g.ExternalID == id })
 }
 
@@ -202,9 +204,9 @@ func (o *Organization) Number(id directory.ResourceID) (directory.Number, bool) 
 // Numbers finds the numbers of users and groups by their ids, in the same order, and returns the ids that there are not.
 func (o *Organization) Numbers(ids []directory.ResourceID) (numbers []directory.Number, unknown []directory.ResourceID) {
 	for len(ids) > 0 {
-		found := o.users.Run(ids)
+		found := o.users.LookupRun(ids)
 		if len(found) == 0 {
-			found = o.groups.Run(ids[:1])
+			found = o.groups.LookupRun(ids[:1])
 		}
 		if len(found) == 0 {
 			unknown = append(unknown, ids[0])
@@ -214,23 +216,23 @@ func (o *Organization) Numbers(ids []directory.ResourceID) (numbers []directory.
 	return numbers, unknown
 }
 
-// Present returns those of many numbers, which ascend, that are of users and groups.
-func (o *Organization) Present(numbers []directory.Number) []directory.Number {
-	var present []directory.Number
+// FilterExisting returns those of many numbers, which ascend, that are of users and groups.
+func (o *Organization) FilterExisting(numbers []directory.Number) []directory.Number {
+	var existing []directory.Number
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
-		present = slices.Concat(present, o.users.Among(source, numbers, false), o.groups.Among(source, numbers, false))
+		existing = slices.Concat(existing, o.users.FilterNumbers(source, numbers, false), o.groups.FilterNumbers(source, numbers, false))
 	}
-	slices.Sort(present)
-	return present
+	slices.Sort(existing)
+	return existing
 }
 
-// Led returns those of many numbers, which ascend, that are of people who are active and for whom the identity provider's groups count.
-func (o *Organization) Led(numbers []directory.Number) (led []directory.Number) {
+// FilterProvisioned returns those of many numbers, which ascend, that are of people who are active and for whom the identity provider's groups count.
+func (o *Organization) FilterProvisioned(numbers []directory.Number) (provisioned []directory.Number) {
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
-		if o.access.rules.Provisions(&directory.User{Source: source}) {
-			led = append(led, o.users.Among(source, numbers, true)...)
+		if o.access.rules.GroupsApplyTo(&directory.User{Source: source}) {
+			provisioned = append(provisioned, o.users.FilterNumbers(source, numbers, true)...)
 		}
 	}
-	slices.Sort(led)
-	return led
+	slices.Sort(provisioned)
+	return provisioned
 }

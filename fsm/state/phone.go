@@ -5,10 +5,10 @@ import (
 	"domicile/fsm/record"
 )
 
-var phones = declare(table[*directory.Phone]{
+var phones = declareTable(table[*directory.Phone]{
 	frame: framePhone, fields: record.Phone,
 	order: func(a, b *directory.Phone) bool { return a.User < b.User },
-	forget: func(t *table[*directory.Phone], e *erasure) {
+	onErase: func(t *table[*directory.Phone], e *erasure) {
 		t.Delete(e.organization, &directory.Phone{User: e.user.Number})
 	},
 })
@@ -22,8 +22,8 @@ func (o *Organization) Phone(user directory.Number) *directory.Phone {
 	return key
 }
 
-// OwnPhone is Phone, but nil where they did nothing.
-func (o *Organization) OwnPhone(user directory.Number) *directory.Phone {
+// StoredPhone is Phone, but nil where they did nothing.
+func (o *Organization) StoredPhone(user directory.Number) *directory.Phone {
 	if phones.Count(o) == 0 {
 		return nil
 	}
@@ -46,13 +46,13 @@ func (o *Organization) PutPhone(phone *directory.Phone) {
 	phones.Put(o, phone)
 }
 
-func (c *checker) phones(o *Organization) {
+func (c *checker) checkPhones(o *Organization) {
 	if phones.Count(o) == 0 {
 		return
 	}
 	deleted := deletedNumbers(o)
 	for phone := range phones.all(o) {
-		_, there := o.UserByNumber(phone.User)
-		c.holds(there || deleted[phone.User], "user number %d has a telephone number and is not there", phone.User)
+		_, exists := o.UserByNumber(phone.User)
+		c.assert(exists || deleted[phone.User], "user number %d has a telephone number and is not there", phone.User)
 	}
 }

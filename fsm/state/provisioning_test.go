@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// provision adds what an IdP's connection needs: settings, a client, a token of each kind, a schema.
-func provision(s *State, o *Organization) {
+// addProvisioningData adds what an IdP's connection needs: settings, a client, a token of each kind, a schema.
+func addProvisioningData(s *State, o *Organization) {
 	s.PutSettings(&directory.Settings{
 		SettingsFields: directory.SettingsFields{Plans: []directory.Plan{{Name: "basic", SignIn: true}, {Name: "full", SCIM: true}}, DefaultPlan: "basic", NewSCIM: directory.SCIMRequested, SCIMWithoutSignIn: true, RequestRate: -5}, Modified: 900, Version: 1,
 	})
@@ -29,7 +29,7 @@ func provision(s *State, o *Organization) {
 }
 
 func TestProvisioning_queries(t *testing.T) {
-	s, o := small(t)
+	s, o := newSampleState(t)
 	Tokens.Put(o, &directory.Token{
 		ID: "older", Organization: "acme", Hash: directory.Hash{6}, Kind: directory.TokenRefresh, Client: "client",
 	})
@@ -51,7 +51,7 @@ func TestProvisioning_queries(t *testing.T) {
 		"counts":             {fmt.Sprint(o.TokenCount(), SCIMClients.Count(o), o.SchemaCount(), o.SchemasVersion()), "1 1 1 1"},
 		"client":             {fmt.Sprintln(client.Name, client == own), "Okta true\n"},
 		"schema":             {fmt.Sprintln(schema.Document, missing), "{} false\n"},
-		"settings of nobody": {fmt.Sprint(*New(home).Publish().Settings()), fmt.Sprint(directory.Settings{})},
+		"settings of nobody": {fmt.Sprint(*New(testIdentity).Publish().Settings()), fmt.Sprint(directory.Settings{})},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: %q, want %q", name, c.got, c.want)
@@ -59,8 +59,8 @@ func TestProvisioning_queries(t *testing.T) {
 	}
 }
 
-func TestCheck_findsProvisioningFaults(t *testing.T) {
-	for name, sabotage := range map[string]func(*State, *Organization){
+func TestCheck_detectsInconsistentProvisioningData(t *testing.T) {
+	for name, corrupt := range map[string]func(*State, *Organization){
 		"token of nobody": func(s *State, o *Organization) {
 			Tokens.Put(o, &directory.Token{ID: "x", Organization: "acme", Kind: directory.TokenAccess, Client: "old"})
 		},
@@ -88,17 +88,17 @@ func TestCheck_findsProvisioningFaults(t *testing.T) {
 		"settings of the future": func(s *State, _ *Organization) { s.PutSettings(&directory.Settings{Version: 99}) },
 		"no settings":            func(s *State, _ *Organization) { s.settings = nil },
 	} {
-		s, _ := small(t)
+		s, _ := newSampleState(t)
 		o, _ := s.Write("acme")
-		sabotage(s, o)
+		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: not found", name)
 		}
 	}
 }
 
-func TestRestore_provisioning(t *testing.T) {
-	s, o := small(t)
+func TestRestore_preservesProvisioningData(t *testing.T) {
+	s, o := newSampleState(t)
 	org := *o.Record()
 	org.SCIM, org.SCIMPaused, org.Principal = directory.SCIMActive, true, "Okta"
 	org.DeletePolicy, org.SingleToken, org.Plan = directory.PolicyDeactivate, true, "full"
@@ -106,17 +106,17 @@ func TestRestore_provisioning(t *testing.T) {
 	schema, _ := o.Schema("urn:acme:a")
 	s.NextSeq()
 	o.DeleteSchema(schema, 2)
-	restored, err := Restore(bytes.NewReader(snapshotOf(t, s)), home, 1)
+	restored, err := Restore(bytes.NewReader(takeSnapshot(t, s)), testIdentity, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	view := restored.Publish()
-	back, _ := view.Organization("acme")
+	restoredOrg, _ := view.Organization("acme")
 	token, _ := view.TokenByHash(directory.Hash{4})
 	settings := view.Settings()
 	for name, c := range map[string]struct{ got, want string }{
-		"organization": {fmt.Sprint(*back.Record()), fmt.Sprint(org)},
-		"schemas":      {fmt.Sprint(back.SchemaCount(), back.SchemasVersion()), "0 2"},
+		"organization": {fmt.Sprint(*restoredOrg.Record()), fmt.Sprint(org)},
+		"schemas":      {fmt.Sprint(restoredOrg.SchemaCount(), restoredOrg.SchemasVersion()), "0 2"},
 		"access token": {fmt.Sprintln(token.Kind, token.Client, token.LastUsed, token.LastIP), "1 client 950 192.0.2.1\n"},
 		"settings":     {fmt.Sprint(*settings), fmt.Sprint(*s.Settings())},
 	} {

@@ -8,11 +8,11 @@ import (
 
 // Recipient is an application, key or webhook with a list of attributes.
 type Recipient struct {
-	Kind       string // "application", "key" or "webhook"
-	Name       string
-	Attributes []string
-	Follows    bool           // it may keep a copy by the feed
-	Expires    directory.Time // 0: never
+	Kind        string // "application", "key" or "webhook"
+	Name        string
+	Attributes  []string
+	FollowsFeed bool           // it may keep a copy by the feed
+	Expires     directory.Time // 0: never
 }
 
 // Recipients lists those that get attributes of an organization's people.

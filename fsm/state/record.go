@@ -39,12 +39,12 @@ func organizationFields(f wire.Fields, d *Organization) {
 		f.Bool(&o.Phone.MayChange)
 		f.Bool(&o.Phone.MustConfirm)
 		f.Later(wire.FourthLevel, func(f wire.Fields) {
-			wire.List(f, &o.RootMoves, record.RootMove)
+			wire.List(f, &o.RootMoves, record.RootEmailChange)
 			wire.Int(f, &o.SCIMSince)
 			wire.Text(f, &o.SCIMNote)
 			f.Later(wire.FifthLevel, func(f wire.Fields) {
 				f.Bool(&o.Suspended)
-				record.EventPosition(f, &d.feed.lost)
+				record.EventPosition(f, &d.feed.droppedUpTo)
 				f.Later(wire.SixthLevel, func(f wire.Fields) {
 					wire.Int(f, &d.sync.counts.Dropped)
 					record.LaterOrganizationFields(f, &o.OrganizationFields)
@@ -66,12 +66,12 @@ func groupFields(f wire.Fields, g *groupFrame) {
 	wire.Int(f, &g.Created)
 	wire.Int(f, &g.Modified)
 	wire.Uint(f, &g.Version)
-	wire.Steps(f, &g.members)
+	wire.Deltas(f, &g.members)
 	f.Later(wire.FourthLevel, func(f wire.Fields) {
 		wire.Text(f, &g.Former)
 		wire.Uints(f, &g.since)
 	})
-	if f.Reads() {
+	if f.IsReading() {
 		g.ID = directory.ResourceID(strings.Clone(string(g.ID)))
 		for _, text := range []*string{&g.DisplayName, &g.DisplayNameKey, &g.ExternalID, &g.Attributes, (*string)(&g.Former)} {
 			*text = strings.Clone(*text)
@@ -89,7 +89,7 @@ type groupFrame struct {
 func newGroupFrame(o *Organization, group *directory.Group) *groupFrame {
 	frame := &groupFrame{Group: *group, members: slices.Collect(o.MembersOf(group.Number))}
 	for i, member := range frame.members {
-		row, _ := o.containers.Get(container{member: member, group: group.Number})
+		row, _ := o.memberGroups.Get(memberGroup{member: member, group: group.Number})
 		if row.since != 0 && frame.since == nil {
 			frame.since = make([]uint32, len(frame.members))
 		}

@@ -9,11 +9,11 @@ import (
 
 // references stay while a user is deleted or a team is gone, because both may come back.
 var (
-	references = declare(table[*directory.Reference]{
+	references = declareTable(table[*directory.Reference]{
 		frame: frameReference, fields: record.Reference,
 		order:   func(a, b *directory.Reference) bool { return a.Kind < b.Kind || a.Kind == b.Kind && a.ID < b.ID },
 		indexes: []*index[*directory.Reference]{referencesByValue},
-		forget:  forgetReference,
+		onErase: eraseReference,
 	})
 	referencesByValue = &index[*directory.Reference]{less: func(a, b *directory.Reference) bool {
 		return a.Kind < b.Kind || a.Kind == b.Kind && a.Value < b.Value
@@ -22,7 +22,7 @@ var (
 
 // OrganizationByReferenceID finds an organization by the SaaS's own id.
 func (t *tables) OrganizationByReferenceID(id string) (*Organization, bool) {
-	return t.named(t.referenceIDs, id)
+	return t.lookupOrganization(t.referenceIDs, id)
 }
 
 // ReferenceID returns the SaaS's own id of a user or team; empty: it has none.
@@ -38,20 +38,20 @@ func (o *Organization) ReferenceID(kind directory.ReferenceKind, id string) stri
 
 // ByReferenceID finds the id of a user or team by the SaaS's own. It may be that of a deleted user, or of a team that is gone.
 func (o *Organization) ByReferenceID(kind directory.ReferenceKind, value string) (id string, ok bool) {
-	found, ok := references.by(o, referencesByValue).Get(&directory.Reference{Kind: kind, Value: value})
+	found, ok := references.byIndex(o, referencesByValue).Get(&directory.Reference{Kind: kind, Value: value})
 	if !ok {
 		return "", false
 	}
 	return found.ID, true
 }
 
-// Has reports whether a user or team is there now.
-func (o *Organization) Has(kind directory.ReferenceKind, id string) bool {
-	if kind == directory.OfTeam {
-		return o.PlaceNow(directory.TeamID(id)).Exists
+// HasUserOrTeam reports whether a user or team is there now.
+func (o *Organization) HasUserOrTeam(kind directory.ReferenceKind, id string) bool {
+	if kind == directory.ReferenceTeam {
+		return o.CurrentTeam(directory.TeamID(id)).Exists
 	}
-	_, there := o.User(directory.ResourceID(id))
-	return there && kind == directory.OfUser
+	_, exists := o.User(directory.ResourceID(id))
+	return exists && kind == directory.ReferenceUser
 }
 
 // PutReference sets or removes a reference id. If another user or team has it, that one has none afterwards.
@@ -59,9 +59,9 @@ func (o *Organization) PutReference(r directory.Reference) {
 	if holder, held := o.ByReferenceID(r.Kind, r.Value); held && holder != r.ID {
 		o.PutReference(directory.Reference{Kind: r.Kind, ID: holder})
 	}
-	if r.Kind == directory.OfTeam {
+	if r.Kind == directory.ReferenceTeam {
 		o.touchTeam(directory.TeamID(r.ID))
-	} else if user, there := o.User(directory.ResourceID(r.ID)); there {
+	} else if user, ok := o.User(directory.ResourceID(r.ID)); ok {
 		o.touchPerson(user.Number)
 	}
 	if r.Value == "" {
@@ -73,29 +73,29 @@ func (o *Organization) PutReference(r directory.Reference) {
 
 // TrimReferences forgets the reference ids of teams that are gone, once they are many.
 func (o *Organization) TrimReferences() {
-	if references.Count(o) <= o.users.Len()+DeletedUsers.Count(o)+o.groups.Len()+o.KeptTeamCount()+directory.MaxTeams {
+	if references.Count(o) <= o.users.Len()+DeletedUsers.Count(o)+o.groups.Len()+o.StoredTeamCount()+directory.MaxTeams {
 		return
 	}
-	for _, r := range slices.Collect(references.from(o, &directory.Reference{Kind: directory.OfTeam})) {
-		if !o.Has(r.Kind, r.ID) {
+	for _, r := range slices.Collect(references.from(o, &directory.Reference{Kind: directory.ReferenceTeam})) {
+		if !o.HasUserOrTeam(r.Kind, r.ID) {
 			references.Delete(o, r)
 		}
 	}
 }
 
-// forgetReference drops the reference id of an erased user. The events of this command still carry it.
-func forgetReference(t *table[*directory.Reference], e *erasure) {
+// eraseReference drops the reference id of an erased user. The events of this command still carry it.
+func eraseReference(t *table[*directory.Reference], e *erasure) {
 	o := e.organization
-	if old, had := t.Delete(o, &directory.Reference{Kind: directory.OfUser, ID: string(e.user.ID)}); had && o.changes != nil {
-		once(&o.changes.Forgotten, e.user.ID, func() string { return old.Value })
+	if old, had := t.Delete(o, &directory.Reference{Kind: directory.ReferenceUser, ID: string(e.user.ID)}); had && o.changes != nil {
+		saveOnce(&o.changes.ErasedReferences, e.user.ID, func() string { return old.Value })
 	}
 }
 
-func (c *checker) references(v *View, o *Organization) {
+func (c *checker) checkReferences(v *View, o *Organization) {
 	found, _ := v.OrganizationByReferenceID(o.record.ReferenceID)
-	c.holds(o.record.ReferenceID == "" || found != nil && found.record.ID == o.record.ID, "the reference id of organization %s leads elsewhere", o.record.ID)
+	c.assert(o.record.ReferenceID == "" || found != nil && found.record.ID == o.record.ID, "the reference id of organization %s leads elsewhere", o.record.ID)
 	for r := range references.all(o) {
 		_, deleted := o.DeletedUser(directory.ResourceID(r.ID))
-		c.holds(r.Kind == directory.OfTeam || deleted || o.Has(r.Kind, r.ID), "user %s has a reference id and is not there", r.ID)
+		c.assert(r.Kind == directory.ReferenceTeam || deleted || o.HasUserOrTeam(r.Kind, r.ID), "user %s has a reference id and is not there", r.ID)
 	}
 }

@@ -33,9 +33,9 @@ func (t *tables) QuietSince() directory.Time { return t.quiet }
 // WithQuiet returns the view as that of a region which was restored at a time, or with 0 as that of one which is not quiet. Backups and
 // digests are of the latter: a region that was restored whole has the digest of the lost one.
 func (v *View) WithQuiet(since directory.Time) *View {
-	other := *v
-	other.quiet = since
-	return &other
+	clone := *v
+	clone.quiet = since
+	return &clone
 }
 
 // EndQuiet lets the region send again.
@@ -44,15 +44,15 @@ func (s *State) EndQuiet() { s.quiet = 0 }
 // DropMessages removes everything that waits for delivery, and returns how much that was.
 func (s *State) DropMessages() int {
 	dropped := messages.Count(s)
-	s.records[frameMessage] = nil
+	s.sets[frameMessage] = nil
 	return dropped
 }
 
-var knownNodes = declare(table[*directory.KnownNode]{
+var knownNodes = declareTable(table[*directory.KnownNode]{
 	frame: frameKnownNode, fields: record.KnownNode,
 	order: func(a, b *directory.KnownNode) bool { return a.Name < b.Name },
 
-	impersonal: "It has the names of nodes.",
+	nothingToErase: "It has the names of nodes.",
 })
 
 // KnownNode finds a node that is or was a member of the region, by its name.
@@ -63,8 +63,8 @@ func (t *tables) KnownNode(name string) (*directory.KnownNode, bool) {
 // KnownNodes iterates over all of them, by name.
 func (t *tables) KnownNodes() iter.Seq[*directory.KnownNode] { return knownNodes.all(t) }
 
-// Removed reports whether an operator has removed a node of this name, and nobody has let it in again.
-func (t *tables) Removed(name string) bool {
+// IsNodeRemoved reports whether an operator has removed a node of this name, and nobody has let it in again.
+func (t *tables) IsNodeRemoved(name string) bool {
 	node, known := t.KnownNode(name)
 	return known && node.Removed != 0
 }

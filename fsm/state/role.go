@@ -8,11 +8,11 @@ import (
 )
 
 // Roles are those that the operator added.
-var Roles = declare(table[*directory.Role]{
+var Roles = declareTable(table[*directory.Role]{
 	frame: frameRole, fields: record.Role,
 	order: func(a, b *directory.Role) bool { return a.ID < b.ID },
 
-	impersonal: "It has settings of the region.",
+	nothingToErase: "It has settings of the region.",
 })
 
 // Role finds a role that the operator added.

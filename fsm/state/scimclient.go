@@ -9,22 +9,22 @@ import (
 
 var (
 	// SCIMClients are the OAuth 2.0 clients of identity providers.
-	SCIMClients = declare(table[*directory.SCIMClient]{
+	SCIMClients = declareTable(table[*directory.SCIMClient]{
 		frame: frameSCIMClient, fields: record.SCIMClient,
 		order:        lessSCIMClient,
-		indexes:      []*index[*directory.SCIMClient]{scimClientsAnywhere},
+		indexes:      []*index[*directory.SCIMClient]{scimClientsByID},
 		organization: func(c *directory.SCIMClient) directory.OrganizationID { return c.Organization },
 
-		impersonal: "It has credentials of identity providers.",
+		nothingToErase: "It has credentials of identity providers.",
 	})
-	scimClientsAnywhere = &index[*directory.SCIMClient]{less: lessSCIMClient, spans: true}
+	scimClientsByID = &index[*directory.SCIMClient]{less: lessSCIMClient, regionWide: true}
 )
 
 func lessSCIMClient(a, b *directory.SCIMClient) bool { return a.ID < b.ID }
 
 // SCIMClient finds an OAuth 2.0 client of any organization.
 func (t *tables) SCIMClient(id directory.SCIMClientID) (*directory.SCIMClient, bool) {
-	return SCIMClients.by(t, scimClientsAnywhere).Get(&directory.SCIMClient{ID: id})
+	return SCIMClients.byIndex(t, scimClientsByID).Get(&directory.SCIMClient{ID: id})
 }
 
 // SCIMClients iterates over the OAuth 2.0 clients by id.

@@ -10,9 +10,9 @@ import (
 	"domicile/fsm/tree"
 )
 
-// lineOf is what a search looks through: folded names and addresses in their spellings; texts that stand in another one are left out. It is no part
+// searchLine is what a search looks through: folded names and addresses in their spellings; texts that stand in another one are left out. It is no part
 // of the log or of snapshots: nodes whose Unicode tables differ may fold otherwise.
-func lineOf(user *directory.User) string {
+func searchLine(user *directory.User) string {
 	line := directory.Spellings(user.UserNameKey)
 	for _, text := range append([]string{directory.Fold(user.DisplayName)}, user.Emails...) {
 		if text = directory.Spellings(text); !strings.Contains(line, text) {
@@ -22,35 +22,35 @@ func lineOf(user *directory.User) string {
 	return strings.ReplaceAll(line, "\n", " ")
 }
 
-// sameLine reports whether two records of a user have the same names and addresses.
-func sameLine(a, b *directory.User) bool {
+// hasSameNames reports whether two records of a user have the same names and addresses.
+func hasSameNames(a, b *directory.User) bool {
 	return a.UserNameKey == b.UserNameKey && a.DisplayName == b.DisplayName && slices.Equal(a.Emails, b.Emails)
 }
 
-// UsersMentioning iterates over the users whom a folded text is part of, see directory.User.Mentions, in the order of their numbers, from
+// SearchUsers iterates over the users whom a folded text is part of, see directory.User.Mentions, in the order of their numbers, from
 // the first above n.
-func (o *Organization) UsersMentioning(part string, n directory.Number) iter.Seq[*directory.User] {
+func (o *Organization) SearchUsers(query string, n directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
-		for number := range o.names.Near(part, n) {
-			if user, ok := o.UserByNumber(number); ok && user.Mentions(part) && !yield(user) {
+		for number := range o.names.Candidates(query, n) {
+			if user, ok := o.UserByNumber(number); ok && user.MatchesSearch(query) && !yield(user) {
 				return
 			}
 		}
 	}
 }
 
-// nearby is how many numbers UsersNear looks at for one that is near: among many, most have another one beside them.
-const nearby = 64
+// candidateWindow is how many numbers CandidateUsers looks at for one that is near: among many, most have another one beside them.
+const candidateWindow = 64
 
-// UsersNear iterates over users of a source in creation order: all with a name or an address in which a folded text stands, and some others.
-func (o *Organization) UsersNear(source directory.Source, part string) iter.Seq[*directory.User] {
+// CandidateUsers iterates over users of a source in creation order: all with a name or an address in which a folded text stands, and some others.
+func (o *Organization) CandidateUsers(source directory.Source, query string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		next := directory.Number(0)
-		for number := range o.names.Near(part, 0) {
+		for number := range o.names.Candidates(query, 0) {
 			if number < next {
 				continue
 			}
-			next = number + nearby
+			next = number + candidateWindow
 			for user := range o.UsersAfter(source, number-1) {
 				if user.Number >= next {
 					break
@@ -63,9 +63,9 @@ func (o *Organization) UsersNear(source directory.Source, part string) iter.Seq[
 	}
 }
 
-// InGroup reports whether somebody, or a group, is a member of any group. It is asked at each read, so it costs no more than the look.
-func (o *Organization) InGroup(member directory.Number) bool {
-	row, ok := o.containers.First(container{member: member})
+// InAnyGroup reports whether somebody, or a group, is a member of any group. It is asked at each read, so it costs no more than the look.
+func (o *Organization) InAnyGroup(member directory.Number) bool {
+	row, ok := o.memberGroups.First(memberGroup{member: member})
 	return ok && row.member == member
 }
 
@@ -83,7 +83,7 @@ func sortedNameOf(user *directory.User) sortedName { return sortedName{SortName(
 
 // SortName is what users are sorted by: the name that lists show, in any letter case and without marks.
 func SortName(user *directory.User) string {
-	return directory.Plain(directory.Fold(cmp.Or(user.DisplayName, user.UserName)))
+	return directory.StripDiacritics(directory.Fold(cmp.Or(user.DisplayName, user.UserName)))
 }
 
 // UsersSorted iterates over the users of every source by name, from the first after a place in that order; "" and 0 are the beginning.
@@ -97,18 +97,18 @@ func (o *Organization) UsersSorted(name string, number directory.Number) iter.Se
 	}
 }
 
-// named checks the names that are searched and sorted.
-func (c *checker) named(o *Organization) {
+// checkNameIndexes checks the names that are searched and sorted.
+func (c *checker) checkNameIndexes(o *Organization) {
 	for row := range o.sorted.All() {
 		user, ok := o.UserByNumber(row.number)
-		c.holds(ok && row == sortedNameOf(user), "user number %d is sorted wrongly", row.number)
+		c.assert(ok && row == sortedNameOf(user), "user number %d is sorted wrongly", row.number)
 	}
-	c.equal("users by name", o.sorted.Len(), o.users.Len())
+	c.assertCount("users by name", o.sorted.Len(), o.users.Len())
 	lines := 0
 	for number, line := range o.names.Lines() {
 		lines++
 		user, ok := o.UserByNumber(number)
-		c.holds(ok && line == lineOf(user), "the names of user number %d are searched wrongly", number)
+		c.assert(ok && line == searchLine(user), "the names of user number %d are searched wrongly", number)
 	}
-	c.equal("users by parts of their names", lines, countIf(o.AllUsers(), func(u *directory.User) bool { return lineOf(u) != "" }))
+	c.assertCount("users by parts of their names", lines, countIf(o.AllUsers(), func(u *directory.User) bool { return searchLine(u) != "" }))
 }

@@ -11,11 +11,11 @@ import (
 // Secrets lists the sealed secrets of an organization, or without one those of the region itself. They must not be changed.
 func (t *tables) Secrets(owner directory.OrganizationID) (all []directory.Secret) {
 	for table := range tablesIn(regionParts) {
-		all = append(all, table.secretsAt(t, owner)...)
+		all = append(all, table.listSecrets(t, owner)...)
 	}
 	if o, ok := t.Organization(owner); ok {
 		for table := range tablesIn(organizationParts) {
-			all = append(all, table.secretsAt(o, owner)...)
+			all = append(all, table.listSecrets(o, owner)...)
 		}
 	}
 	return slices.DeleteFunc(all, func(s directory.Secret) bool { return len(*s.Sealed) == 0 })
@@ -34,8 +34,8 @@ func (t *tables) SecretOwners() []directory.OrganizationID {
 	return slices.Compact(all)
 }
 
-// SecretKeys has for each secret the id of its key, sorted.
-func (t *tables) SecretKeys() (ids []string) {
+// SecretKeyIDs has for each secret the id of its key, sorted.
+func (t *tables) SecretKeyIDs() (ids []string) {
 	for _, owner := range t.SecretOwners() {
 		for _, secret := range t.Secrets(owner) {
 			ids = append(ids, secret.Sealed.KeyID())
@@ -46,43 +46,43 @@ func (t *tables) SecretKeys() (ids []string) {
 }
 
 // Reseal exchanges sealed secrets of an owner for others that say the same, so versions stay.
-func (s *State) Reseal(owner directory.OrganizationID, by []directory.Resealed) {
+func (s *State) Reseal(owner directory.OrganizationID, replacements []directory.Resealed) {
 	for table := range tablesIn(regionParts) {
-		table.reseal(s, owner, by)
+		table.reseal(s, owner, replacements)
 	}
 	if o, ok := s.Write(owner); ok {
 		for table := range tablesIn(organizationParts) {
-			table.reseal(o, owner, by)
+			table.reseal(o, owner, replacements)
 		}
 	}
 }
 
-// withSecrets iterates over an owner's records, if the table has secrets.
-func (t *table[P]) withSecrets(at place, owner directory.OrganizationID) iter.Seq[P] {
+// recordsWithSecrets iterates over an owner's records, if the table has secrets.
+func (t *table[P]) recordsWithSecrets(st store, owner directory.OrganizationID) iter.Seq[P] {
 	switch {
 	case t.secrets == nil:
-		return t.none.rows.All()
+		return t.emptySet.rows.All()
 	case t.organization == nil && owner == "":
-		return t.all(at)
+		return t.all(st)
 	}
-	return t.of(at, owner)
+	return t.ofOrganization(st, owner)
 }
 
-func (t *table[P]) secretsAt(at place, owner directory.OrganizationID) (all []directory.Secret) {
-	for record := range t.withSecrets(at, owner) {
+func (t *table[P]) listSecrets(st store, owner directory.OrganizationID) (all []directory.Secret) {
+	for record := range t.recordsWithSecrets(st, owner) {
 		all = append(all, t.secrets(record)...)
 	}
 	return all
 }
 
-func (t *table[P]) reseal(at writer, owner directory.OrganizationID, by []directory.Resealed) {
-	for _, record := range slices.Collect(t.withSecrets(at, owner)) {
+func (t *table[P]) reseal(st writableStore, owner directory.OrganizationID, replacements []directory.Resealed) {
+	for _, record := range slices.Collect(t.recordsWithSecrets(st, owner)) {
 		next := t.clone(record)
 		for _, secret := range t.secrets(next) {
-			if i := slices.IndexFunc(by, func(r directory.Resealed) bool { return bytes.Equal(r.Old, *secret.Sealed) }); i >= 0 {
-				*secret.Sealed = by[i].New
+			if i := slices.IndexFunc(replacements, func(r directory.Resealed) bool { return bytes.Equal(r.Old, *secret.Sealed) }); i >= 0 {
+				*secret.Sealed = replacements[i].New
 			}
 		}
-		t.Put(at, next)
+		t.Put(st, next)
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"domicile/fsm/directory"
 )
 
-// signed adds what signing in leaves: a session of the root user and one that the provider named, credentials, tries and an
+// addSessionData adds what signing in leaves: a session of the root user and one that the provider named, credentials, tries and an
 // message.
-func signed(s *State, o *Organization) {
+func addSessionData(s *State, o *Organization) {
 	root := &directory.User{ID: "root", Number: o.NextNumber(), Source: directory.SourceRoot, Active: true, UserNameKey: "\x00root"}
 	o.PutUser(nil, root)
 	Sessions.Put(o, &directory.Session{
@@ -27,16 +27,16 @@ func signed(s *State, o *Organization) {
 		Passkeys: []directory.Passkey{
 			{ID: "key", PublicKey: "cose", SignCount: 7, Flags: 0x45, AAGUID: "model", Name: "laptop", Created: 900, LastUsed: 950}, {ID: "second"},
 		},
-		Recovery: []directory.Hash{{22}, {23}}, Links: []directory.SetupLink{{Hash: directory.Hash{24}, Expires: 9999}},
+		Recovery: []directory.Hash{{22}, {23}}, Links: []directory.EnrollmentLink{{Hash: directory.Hash{24}, Expires: 9999}},
 	})
 	Attempts.Put(s, &directory.Attempt{Key: directory.Hash{24}, Tries: 2, Expires: 3000})
 	s.AddMessage(directory.Message{Kind: directory.MessageCredentials, Organization: "acme", Subject: "glass@acme.example", Detail: "passkey added"})
 }
 
 func TestSession_queries(t *testing.T) {
-	s, o := small(t)
-	through := func(subject, sid string) (ids string) {
-		for _, session := range o.SessionsThrough("connection", subject, sid) {
+	s, o := newSampleState(t)
+	sessionIDs := func(subject, sid string) (ids string) {
+		for _, session := range o.ConnectionSessions("connection", subject, sid) {
 			ids += string(session.ID) + " "
 		}
 		return ids
@@ -49,19 +49,19 @@ func TestSession_queries(t *testing.T) {
 	handle, _ := s.CredentialsByHandle("handle")
 	key, _ := s.CredentialsByPasskey("second")
 	code, _ := s.CredentialsByRecovery(directory.Hash{23})
-	held, _ := o.Credentials("glass@acme.example")
+	creds, _ := o.Credentials("glass@acme.example")
 	attempt, _ := s.Attempt(directory.Hash{24})
 	root, _ := o.RootUser()
 	for name, c := range map[string]struct{ got, want string }{
 		"sessions":          {fmt.Sprint(all, Sessions.Count(o)), "[session named glass] 3"},
-		"through all":       {through("", ""), "session named "},
-		"through subject":   {through("subject", ""), "named "},
-		"through sid":       {through("", "sid"), "named "},
-		"through both":      {through("subject", "sid"), "named "},
-		"through other":     {through("other", "sid"), ""},
-		"through other sid": {through("subject", "other"), ""},
+		"through all":       {sessionIDs("", ""), "session named "},
+		"through subject":   {sessionIDs("subject", ""), "named "},
+		"through sid":       {sessionIDs("", "sid"), "named "},
+		"through both":      {sessionIDs("subject", "sid"), "named "},
+		"through other":     {sessionIDs("other", "sid"), ""},
+		"through other sid": {sessionIDs("subject", "other"), ""},
 		"by id":             {fmt.Sprint(byID.Hash == directory.Hash{21}), "true"},
-		"credentials":       {fmt.Sprint(handle == held, key == held, code == held, o.CredentialsCount()), "true true true 1"},
+		"credentials":       {fmt.Sprint(handle == creds, key == creds, code == creds, o.CredentialsCount()), "true true true 1"},
 		"attempt":           {fmt.Sprint(attempt.Tries, Attempts.Count(s)), "2 1"},
 		"root":              {string(root.ID), "root"},
 	} {
@@ -71,7 +71,7 @@ func TestSession_queries(t *testing.T) {
 	}
 }
 
-func TestCheck_findsSessionFaults(t *testing.T) {
+func TestCheck_detectsInconsistentSessions(t *testing.T) {
 	session := func(s *State) *directory.Session { found, _ := s.SessionByID("named"); return found }
 	change := func(change func(*directory.Session)) func(*State, *Organization) {
 		return func(s *State, o *Organization) {
@@ -80,7 +80,7 @@ func TestCheck_findsSessionFaults(t *testing.T) {
 			Sessions.Put(o, &next)
 		}
 	}
-	held := func(change func(*directory.Credentials)) func(*State, *Organization) {
+	changeCredentials := func(change func(*directory.Credentials)) func(*State, *Organization) {
 		return func(s *State, o *Organization) {
 			found, _ := o.Credentials("glass@acme.example")
 			next := *found
@@ -88,7 +88,7 @@ func TestCheck_findsSessionFaults(t *testing.T) {
 			s.PutCredentials(o, &next)
 		}
 	}
-	for name, sabotage := range map[string]func(*State, *Organization){
+	for name, corrupt := range map[string]func(*State, *Organization){
 		"session of the future":  change(func(s *directory.Session) { s.Seq = 2 }),
 		"session of no kind":     change(func(s *directory.Session) { s.Kind = 9 }),
 		"local through one":      change(func(s *directory.Session) { s.Kind = directory.SessionLocal }),
@@ -97,23 +97,23 @@ func TestCheck_findsSessionFaults(t *testing.T) {
 			Sessions.Put(o, &directory.Session{ID: "x", Hash: directory.Hash{30}, Organization: "acme", User: "user-1", UserNumber: 2})
 		},
 		"too many applications":     change(func(s *directory.Session) { s.Applications = make([]directory.ApplicationID, 51) }),
-		"credentials elsewhere":     held(func(c *directory.Credentials) { c.Organization = "other" }),
-		"credentials of the future": held(func(c *directory.Credentials) { c.Version = 9 }),
+		"credentials elsewhere":     changeCredentials(func(c *directory.Credentials) { c.Organization = "other" }),
+		"credentials of the future": changeCredentials(func(c *directory.Credentials) { c.Version = 9 }),
 		"empty credentials": func(_ *State, o *Organization) {
 			credentials.Put(o, &directory.Credentials{Email: "x", Organization: "acme"})
 		},
 		"credentials of nobody": func(_ *State, o *Organization) { o.record.BreakGlass = nil },
-		"too many codes":        held(func(c *directory.Credentials) { c.Recovery = make([]directory.Hash, 11) }),
+		"too many codes":        changeCredentials(func(c *directory.Credentials) { c.Recovery = make([]directory.Hash, 11) }),
 		"no tries":              func(s *State, _ *Organization) { Attempts.Put(s, &directory.Attempt{Expires: 9000}) },
 		"message of the future": func(s *State, _ *Organization) { messages.Put(s, &directory.Message{Seq: 9, Kind: 1}) },
 		"message of no kind":    func(s *State, _ *Organization) { s.AddMessage(directory.Message{}) },
 	} {
-		s, _ := small(t)
+		s, _ := newSampleState(t)
 		if err := s.Publish().Check(); err != nil {
 			t.Fatal(err)
 		}
 		o, _ := s.Write("acme")
-		sabotage(s, o)
+		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: not found", name)
 		}
@@ -121,8 +121,8 @@ func TestCheck_findsSessionFaults(t *testing.T) {
 }
 
 // A snapshot of the first release has no fields and frames of the second.
-func TestSnapshot_levelOneIsAsItWas(t *testing.T) {
-	s := New(home)
+func TestSnapshot_levelOneFormatIsUnchanged(t *testing.T) {
+	s := New(testIdentity)
 	s.PutOrganization(&directory.Organization{ID: "acme", OrganizationFields: directory.OrganizationFields{Slug: "acme"}})
 	session := directory.Session{ID: "s", Hash: directory.Hash{2}, Organization: "acme", User: "u", UserNumber: 1, Connection: "c", Created: 5, Expires: 9}
 	o, _ := s.Write("acme")
@@ -130,11 +130,11 @@ func TestSnapshot_levelOneIsAsItWas(t *testing.T) {
 	want := append([]byte{frameSession, 51, 1, 's'}, session.Hash[:]...)
 	want = append(want, 4, 'a', 'c', 'm', 'e', 1, 'u', 1, 1, 'c', 10, 18)
 	want[1] = byte(len(want) - 2)
-	data := snapshotOf(t, s)
+	data := takeSnapshot(t, s)
 	if !bytes.Contains(data, want) {
 		t.Errorf("the session's frame changed: %x", data)
 	}
-	restored, err := Restore(bytes.NewReader(data), home, 1)
+	restored, err := Restore(bytes.NewReader(data), testIdentity, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,34 +143,34 @@ func TestSnapshot_levelOneIsAsItWas(t *testing.T) {
 	}
 }
 
-func TestBegin_sweepsSigning(t *testing.T) {
-	s, _ := small(t)
+func TestBegin_sweepsSessionsAttemptsAndMessages(t *testing.T) {
+	s, _ := newSampleState(t)
 	for _, c := range []struct {
 		at                           directory.Time
 		sessions, attempts, messages int
 	}{{1449, 3, 1, 1}, {1450, 2, 1, 1}, {2999, 2, 1, 1}, {3000, 2, 0, 1}, {9999, 0, 0, 1}} {
 		s.Begin(c.at)
 		view := s.Publish()
-		if view.Sessions() != c.sessions || Attempts.Count(view) != c.attempts || view.MessageCount() != c.messages {
-			t.Errorf("at %d: %d sessions, %d attempts, %d messages", c.at, view.Sessions(), Attempts.Count(view), view.MessageCount())
+		if view.SessionCount() != c.sessions || Attempts.Count(view) != c.attempts || view.MessageCount() != c.messages {
+			t.Errorf("at %d: %d sessions, %d attempts, %d messages", c.at, view.SessionCount(), Attempts.Count(view), view.MessageCount())
 		}
 		if err := view.Check(); err != nil {
 			t.Error(err)
 		}
 	}
-	s.Begin(1000 + directory.MessageLife)
+	s.Begin(1000 + directory.MessageTTL)
 	if s.MessageCount() != 1 {
 		t.Error("the newest command's messages go before another command came")
 	}
 	s.NextSeq()
-	s.Begin(999 + directory.MessageLife)
+	s.Begin(999 + directory.MessageTTL)
 	if s.MessageCount() != 0 {
 		t.Error("a message is there after its time")
 	}
 }
 
 func TestMessages_bounded(t *testing.T) {
-	s := New(home)
+	s := New(testIdentity)
 	for range directory.MaxMessages/2 + 5 {
 		s.NextSeq()
 		s.AddMessage(directory.Message{Kind: directory.MessageLogout})

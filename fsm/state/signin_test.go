@@ -10,37 +10,37 @@ import (
 	"domicile/fsm/tree"
 )
 
-// row is a sign-in at a seq, or a refusal.
-func row(seq uint64, user directory.ResourceID, reason string) *directory.SignIn {
-	return &directory.SignIn{Seq: seq, At: directory.Time(seq), Way: directory.WayProvider, Reason: reason, User: user}
+// newSignIn is a sign-in at a seq, or a refusal.
+func newSignIn(seq uint64, user directory.ResourceID, reason string) *directory.SignIn {
+	return &directory.SignIn{Seq: seq, At: directory.Time(seq), Method: directory.SignInProvider, Reason: reason, User: user}
 }
 
-func seqs(rows []*directory.SignIn) (list []uint64) {
+func signInSeqs(rows []*directory.SignIn) (list []uint64) {
 	for _, row := range rows {
 		list = append(list, row.Seq)
 	}
 	return list
 }
 
-// logs returns the seqs of the sign-ins, of the refusals and of both, newest first.
-func logs(o *Organization) string {
-	return fmt.Sprint(seqs(slices.Collect(o.SignIns())), seqs(slices.Collect(o.Refusals())), seqs(slices.Collect(o.SignInsAndRefusals())))
+// formatSignInLogs returns the seqs of the sign-ins, of the refusals and of both, newest first.
+func formatSignInLogs(o *Organization) string {
+	return fmt.Sprint(signInSeqs(slices.Collect(o.SignIns())), signInSeqs(slices.Collect(o.Refusals())), signInSeqs(slices.Collect(o.SignInsAndRefusals())))
 }
 
-// unsigned is small without its sign-in.
-func unsigned(t *testing.T) (*State, *Organization) {
-	s, o := small(t)
+// newStateWithoutSignIns is small without its sign-in.
+func newStateWithoutSignIns(t *testing.T) (*State, *Organization) {
+	s, o := newSampleState(t)
 	signIns.erase(s.newErasure(o, &directory.User{ID: "user-4"}, nil))
 	return s, o
 }
 
 func TestSignIns_queries(t *testing.T) {
-	s, o := unsigned(t)
+	s, o := newStateWithoutSignIns(t)
 	s.at, s.seq = 1000, 9
 	for i, reason := range []string{"", "a", "b", "", "c", ""} {
-		o.AppendSignIn(row(uint64(i+1), "user-1", reason), 1000, 1)
+		o.AppendSignIn(newSignIn(uint64(i+1), "user-1", reason), 1000, 1)
 	}
-	if got, want := logs(o), "[6 4 1] [5 3 2] [6 5 4 3 2 1]"; got != want {
+	if got, want := formatSignInLogs(o), "[6 4 1] [5 3 2] [6 5 4 3 2 1]"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 	for first := range o.SignInsAndRefusals() {
@@ -49,8 +49,8 @@ func TestSignIns_queries(t *testing.T) {
 		}
 		break
 	}
-	if made, refused := o.SignInCounts(); made != 3 || refused != 3 {
-		t.Errorf("%d and %d rows", made, refused)
+	if succeeded, refused := o.SignInCounts(); succeeded != 3 || refused != 3 {
+		t.Errorf("%d and %d rows", succeeded, refused)
 	}
 	if err := s.Publish().Check(); err != nil {
 		t.Fatal(err)
@@ -59,82 +59,82 @@ func TestSignIns_queries(t *testing.T) {
 	o, _ = s.Write("acme")
 	signIns.erase(s.newErasure(o, &directory.User{ID: "user-1"}, nil))
 	signIns.erase(s.newErasure(o, &directory.User{ID: "nobody"}, nil))
-	if got, want := logs(o), "[] [] []"; got != want {
+	if got, want := formatSignInLogs(o), "[] [] []"; got != want {
 		t.Errorf("after the erasure %s", got)
 	}
 	if err := s.Publish().Check(); err != nil {
 		t.Fatal(err)
 	}
-	if before, _ := view.Organization("acme"); logs(before) != "[6 4 1] [5 3 2] [6 5 4 3 2 1]" {
+	if before, _ := view.Organization("acme"); formatSignInLogs(before) != "[6 4 1] [5 3 2] [6 5 4 3 2 1]" {
 		t.Error("a view that was published changed")
 	}
 }
 
 // Somebody who is refused pushes nobody out who signed in, and the other way round; what is old goes from both.
 func TestSignIns_bounded(t *testing.T) {
-	s, o := unsigned(t)
+	s, o := newStateWithoutSignIns(t)
 	s.at, s.seq = 1000, 100_000
-	const many = directory.MaxSignIns + 7
-	for i := range many {
-		o.AppendSignIn(row(uint64(2*i+1), "", "reason"), 1000, 1)
+	const total = directory.BaseSignInLimit + 7
+	for i := range total {
+		o.AppendSignIn(newSignIn(uint64(2*i+1), "", "reason"), 1000, 1)
 	}
-	for i := range many {
-		o.AppendSignIn(row(uint64(2*i+2), "user-1", ""), 1000, 1)
+	for i := range total {
+		o.AppendSignIn(newSignIn(uint64(2*i+2), "user-1", ""), 1000, 1)
 	}
-	made, refused := o.SignInCounts()
+	succeeded, refused := o.SignInCounts()
 	oldest, _ := signIns.first(o)
-	first, _ := signIns.by(o, refusals).Min()
-	if made != directory.MaxSignIns || oldest.Seq != 2*(many-directory.MaxSignIns)+2 {
-		t.Errorf("%d sign-ins from %d on", made, oldest.Seq)
+	first, _ := signIns.byIndex(o, refusals).Min()
+	if succeeded != directory.BaseSignInLimit || oldest.Seq != 2*(total-directory.BaseSignInLimit)+2 {
+		t.Errorf("%d sign-ins from %d on", succeeded, oldest.Seq)
 	}
-	if refused != directory.OldMaxRefusals || first.Seq != 2*(many-directory.OldMaxRefusals)+1 || signIns.by(o, signInsByUser).Len() != made {
-		t.Errorf("%d refusals from %d on, %d of users", refused, first.Seq, signIns.by(o, signInsByUser).Len())
+	if refused != directory.LegacyMaxRefusals || first.Seq != 2*(total-directory.LegacyMaxRefusals)+1 || signIns.byIndex(o, signInsByUser).Len() != succeeded {
+		t.Errorf("%d refusals from %d on, %d of users", refused, first.Seq, signIns.byIndex(o, signInsByUser).Len())
 	}
 	if err := s.Publish().Check(); err != nil {
 		t.Error(err)
 	}
 	o, _ = s.Write("acme")
-	o.AppendSignIn(row(90_000, "user-1", ""), directory.SignInLife+90_000-1, 1)
-	if got, want := logs(o), "[90000] [] [90000]"; got != want {
+	o.AppendSignIn(newSignIn(90_000, "user-1", ""), directory.SignInRetention+90_000-1, 1)
+	if got, want := formatSignInLogs(o), "[90000] [] [90000]"; got != want {
 		t.Errorf("after a year %s, want %s", got, want)
 	}
 }
 
 // A user who cannot come back any more takes the rows along, however that comes.
-func TestSignIns_goWithTheUser(t *testing.T) {
-	s, o := unsigned(t)
+func TestSignIns_areErasedWithTheUser(t *testing.T) {
+	s, o := newStateWithoutSignIns(t)
 	user, _ := o.User("user-1")
 	deleted := &directory.DeletedUser{Organization: "acme", User: user, Seq: s.NextSeq(), Expires: 2000}
-	o.AppendSignIn(row(1, "user-1", ""), 1000, 1)
+	o.AppendSignIn(newSignIn(1, "user-1", ""), 1000, 1)
 	s.DeleteUser(o, user)
 	s.PutDeleted(o, deleted)
-	if err := s.Publish().Check(); err != nil || logs(o) != "[1] [] [1]" {
-		t.Errorf("%s while the user may be restored: %v", logs(o), err)
+	if err := s.Publish().Check(); err != nil || formatSignInLogs(o) != "[1] [] [1]" {
+		t.Errorf("%s while the user may be restored: %v", formatSignInLogs(o), err)
 	}
 	s.Begin(2000)
 	o, _ = s.Organization("acme")
-	if err := s.Publish().Check(); err != nil || logs(o) != "[] [] []" {
-		t.Errorf("%s when the user is gone: %v", logs(o), err)
+	if err := s.Publish().Check(); err != nil || formatSignInLogs(o) != "[] [] []" {
+		t.Errorf("%s when the user is gone: %v", formatSignInLogs(o), err)
 	}
 }
 
-func TestRestore_signIns(t *testing.T) {
-	s, o := unsigned(t)
+func TestRestore_preservesSignIns(t *testing.T) {
+	s, o := newStateWithoutSignIns(t)
 	s.seq = 9
 	full := &directory.SignIn{
-		Seq: 2, Ordinal: 300, At: 900, Way: directory.WayBreakGlass, Reason: "code_wrong", Reference: "4F2A9C01", More: 300,
+		Seq: 2, Ordinal: 300, At: 900, Method: directory.SignInBreakGlass, Reason: "code_wrong", Reference: "4F2A9C01", More: 300,
 		Connection: "connection", User: "user-1", Session: "session", Email: "glass@acme.example", Linked: true, Agent: "Firefox", Address: "192.0.2.7",
 	}
-	for _, row := range []*directory.SignIn{row(1, "user-1", ""), full, row(3, "", "reason")} {
+	for _, row := range []*directory.SignIn{newSignIn(1, "user-1", ""), full, newSignIn(3, "", "reason")} {
 		o.AppendSignIn(row, 1000, 1)
 	}
-	restored, err := Restore(bytes.NewReader(snapshotOf(t, s)), home, 1)
+	restored, err := Restore(bytes.NewReader(takeSnapshot(t, s)), testIdentity, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	back, _ := restored.Organization("acme")
+	restoredOrg, _ := restored.Organization("acme")
 	var got, want []directory.SignIn
-	for row := range back.SignInsAndRefusals() {
+	for row := range restoredOrg.SignInsAndRefusals() {
 		got = append(got, *row)
 	}
 	for row := range o.SignInsAndRefusals() {
@@ -148,36 +148,36 @@ func TestRestore_signIns(t *testing.T) {
 	}
 }
 
-func TestCheck_findsSignInFaults(t *testing.T) {
-	for name, sabotage := range map[string]func(*Organization){
-		"of the future": func(o *Organization) { o.AppendSignIn(row(9, "", ""), 1000, 1) },
+func TestCheck_detectsInconsistentSignIns(t *testing.T) {
+	for name, corrupt := range map[string]func(*Organization){
+		"of the future": func(o *Organization) { o.AppendSignIn(newSignIn(9, "", ""), 1000, 1) },
 		"of no way":     func(o *Organization) { o.AppendSignIn(&directory.SignIn{Seq: 1}, 1000, 1) },
-		"of nobody":     func(o *Organization) { o.AppendSignIn(row(1, "gone", ""), 1000, 1) },
+		"of nobody":     func(o *Organization) { o.AppendSignIn(newSignIn(1, "gone", ""), 1000, 1) },
 		"by user": func(o *Organization) {
-			o.AppendSignIn(row(1, "user-1", ""), 1000, 1)
-			empty(&signIns.holder(o, signInsByUser).indexes[signInsByUser.at])
+			o.AppendSignIn(newSignIn(1, "user-1", ""), 1000, 1)
+			clearTree(&signIns.setForIndex(o, signInsByUser).indexes[signInsByUser.position])
 		},
 		"of another user": func(o *Organization) {
-			o.AppendSignIn(row(1, "user-1", ""), 1000, 1)
-			tree.Set(&signIns.holder(o, signInsByUser).indexes[signInsByUser.at], row(1, "user-1", ""))
+			o.AppendSignIn(newSignIn(1, "user-1", ""), 1000, 1)
+			tree.Set(&signIns.setForIndex(o, signInsByUser).indexes[signInsByUser.position], newSignIn(1, "user-1", ""))
 		},
-		"too many refused": func(o *Organization) { many(o, directory.OldMaxRefusals+1, "reason") },
-		"too many":         func(o *Organization) { many(o, directory.MaxSignIns+1, "") },
+		"too many refused": func(o *Organization) { addSignIns(o, directory.LegacyMaxRefusals+1, "reason") },
+		"too many":         func(o *Organization) { addSignIns(o, directory.BaseSignInLimit+1, "") },
 	} {
-		s, o := small(t)
+		s, o := newSampleState(t)
 		if err := s.Publish().Check(); err != nil {
 			t.Fatal(err)
 		}
 		o, _ = s.Write(o.record.ID)
-		sabotage(o)
+		corrupt(o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: not found", name)
 		}
 	}
 }
 
-func many(o *Organization, n int, reason string) {
+func addSignIns(o *Organization, n int, reason string) {
 	for i := range n {
-		signIns.Put(o, &directory.SignIn{Seq: 1, Ordinal: uint32(i), Way: directory.WayProvider, Reason: reason})
+		signIns.Put(o, &directory.SignIn{Seq: 1, Ordinal: uint32(i), Method: directory.SignInProvider, Reason: reason})
 	}
 }

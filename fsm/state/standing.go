@@ -6,16 +6,16 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Standing is a user's record, and whether the user is an owner. It is zero for an unknown user.
-type Standing struct {
+// OwnerStatus is a user's record, and whether the user is an owner. It is zero for an unknown user.
+type OwnerStatus struct {
 	User    *directory.User
 	Deleted bool
 	Owner   bool // also if the user would be one after being activated or restored
 }
 
-// Standing returns the standing of a user, who may be deactivated or deleted.
-func (o *Organization) Standing(id directory.ResourceID, now directory.Time) Standing {
-	var s Standing
+// OwnerStatus returns the standing of a user, who may be deactivated or deleted.
+func (o *Organization) OwnerStatus(id directory.ResourceID, now directory.Time) OwnerStatus {
+	var s OwnerStatus
 	var facts directory.Facts = o
 	if user, ok := o.User(id); ok {
 		s.User = user

@@ -14,10 +14,10 @@ import (
 // here: the methods only keep the trees and their indexes in step.
 type State struct {
 	tables
-	touched  map[directory.OrganizationID]*Organization // already copied since the last Publish
-	changing map[directory.OrganizationID]*Changes      // since the last AddEvents
-	gone     []*directory.Organization                  // since then
-	spare    []*Changes                                 // that are empty and used again
+	touched        map[directory.OrganizationID]*Organization // already copied since the last Publish
+	pendingChanges map[directory.OrganizationID]*Changes      // since the last AddEvents
+	deleted        []*directory.Organization                  // since then
+	spare          []*Changes                                 // that are empty and used again
 }
 
 // New makes an empty ledger of one region and cluster.
@@ -28,7 +28,7 @@ func New(identity Identity) *State {
 // Publish returns a view of everything written so far. The cost is a few pointers per tree and per touched organization.
 func (s *State) Publish() *View {
 	clear(s.touched)
-	s.keepChanges()
+	s.recycleChanges()
 	view := &View{s.tables}
 	view.results = s.results.Freeze()
 	tree.Publish()
@@ -38,9 +38,9 @@ func (s *State) Publish() *View {
 // Begin advances the clock to the leader's stamp, which never goes back, and sweeps what has expired by then, a bounded
 // number of rows at a time.
 func (s *State) Begin(at directory.Time) {
-	const forget = 32768
+	const maxExpiredResults = 32768
 	s.at = max(s.at, at)
-	s.results.Forget(s.at, forget)
+	s.results.DropExpired(s.at, maxExpiredResults)
 	sweep(s, transactions, nil)
 	sweep(s, Sessions, func(_ *Organization, session *directory.Session) { s.DeleteSession(session) })
 	sweep(s, Tokens, nil)
@@ -48,23 +48,23 @@ func (s *State) Begin(at directory.Time) {
 	s.sweepMessages()
 	sweep(s, StagedChanges, nil)
 	sweep(s, DeletedUsers, s.EraseDeleted)
-	sweep(s, erased, nil)
+	sweep(s, erasedUsers, nil)
 	sweep(s, tombstones, nil)
 	sweep(s, Freezes, nil)
 	sweep(s, ArchiveParts, nil)
-	sweep(s, Moves, func(_ *Organization, move *directory.Move) { s.abandon(move.Organization) })
-	sweep(s, grants, s.endGrant)
-	sweep(s, Invitations, s.endInvitation)
+	sweep(s, Moves, func(_ *Organization, move *directory.Move) { s.deleteFromRegionTables(move.Organization) })
+	sweep(s, grants, s.expireGrant)
+	sweep(s, Invitations, s.expireInvitation)
 	s.sweepEvents()
 	s.trimAllEvents()
 }
 
-// Overdue reports whether the time of something is over that applications hear of once the next entry sweeps it.
-func (t *tables) Overdue(now directory.Time) bool {
-	_, grant := grants.due(t, now)
-	_, invitation := Invitations.due(t, now)
-	_, user := DeletedUsers.due(t, now)
-	_, session := Sessions.due(t, now)
+// HasExpiredRecords reports whether the time of something is over that applications hear of once the next entry sweeps it.
+func (t *tables) HasExpiredRecords(now directory.Time) bool {
+	_, grant := grants.firstExpired(t, now)
+	_, invitation := Invitations.firstExpired(t, now)
+	_, user := DeletedUsers.firstExpired(t, now)
+	_, session := Sessions.firstExpired(t, now)
 	return grant || invitation || user || session
 }
 
@@ -77,8 +77,8 @@ func (s *State) NextSeq() uint64 {
 // SetLevel raises the behaviour level.
 func (s *State) SetLevel(level uint64) { s.level = level }
 
-// Remembered finds the result of a request that was applied before.
-func (s *State) Remembered(id [16]byte) (dedup.Result, bool) { return s.results.Find(id) }
+// RememberedResult finds the result of a request that was applied before.
+func (s *State) RememberedResult(id [16]byte) (dedup.Result, bool) { return s.results.Find(id) }
 
 // Remember keeps a result until its deadline.
 func (s *State) Remember(row dedup.Result) { s.results.Add(row) }
@@ -93,7 +93,7 @@ func (s *State) Write(id directory.OrganizationID) (*Organization, bool) {
 		return nil, false
 	}
 	next := *o
-	next.changes, next.spanning = s.changesOf(id), &s.records
+	next.changes, next.parentSets = s.changesOf(id), &s.sets
 	o = &next
 	tree.Set(&s.organizations, organizationRow{id, o})
 	s.touched[id] = o
@@ -135,20 +135,20 @@ func (s *State) dropNames(org *directory.Organization) {
 func (s *State) DeleteOrganization(o *Organization) {
 	s.dropNames(o.record)
 	for session := range o.Sessions() {
-		s.tellApplications(session)
+		s.queueLogoutMessages(session)
 	}
 	Sessions.clear(o)
 	for t := range tablesIn(organizationParts) {
 		t.clear(o)
 	}
-	s.dropMessages(o.record.ID)
-	s.abandon(o.record.ID)
-	s.forgetEvents(o)
+	s.dropOrganizationMessages(o.record.ID)
+	s.deleteFromRegionTables(o.record.ID)
+	s.replaceEventsWithPlaceholders(o)
 	tree.Delete(&s.organizations, organizationRow{id: o.record.ID})
 	delete(s.touched, o.record.ID)
 	if o.changes != nil {
-		delete(s.changing, o.record.ID)
-		s.gone = append(s.gone, o.record)
+		delete(s.pendingChanges, o.record.ID)
+		s.deleted = append(s.deleted, o.record)
 	}
 }
 
@@ -170,31 +170,31 @@ func (o *Organization) PutUser(old, user *directory.User) {
 func (o *Organization) addUser(old, user *directory.User) {
 	o.touchPerson(user.Number)
 	o.users.Set(user, old)
-	if old == nil || !sameLine(old, user) {
-		o.names.Put(user.Number, lineOf(user))
+	if old == nil || !hasSameNames(old, user) {
+		o.names.Put(user.Number, searchLine(user))
 		if old != nil {
 			tree.Delete(&o.sorted, sortedNameOf(old))
 		}
 		tree.Set(&o.sorted, sortedNameOf(user))
 	}
-	tree.Set(&o.usersName, user)
+	tree.Set(&o.usersByName, user)
 	if user.ExternalID != "" {
-		tree.Set(&o.usersExt, user)
+		tree.Set(&o.usersByExternalID, user)
 	}
 	for _, email := range user.Emails {
-		tree.Set(&o.usersEmail, emailRow{email, user})
+		tree.Set(&o.usersByEmail, emailRow{email, user})
 	}
 }
 
-// fill adds the users of an organization that has none yet, as addUser does, but all at once: a node that starts waits for it.
-func (o *Organization) fill(users []*directory.User) {
+// loadUsers adds the users of an organization that has none yet, as addUser does, but all at once: a node that starts waits for it.
+func (o *Organization) loadUsers(users []*directory.User) {
 	var indexes sync.WaitGroup
 	indexes.Go(func() {
 		tree.FillRecords(&o.users, users)
 		byNumber := slices.SortedFunc(slices.Values(users), func(a, b *directory.User) int { return cmp.Compare(a.Number, b.Number) })
 		o.names.Fill(func(yield func(directory.Number, string) bool) {
 			for _, user := range byNumber {
-				if !yield(user.Number, lineOf(user)) {
+				if !yield(user.Number, searchLine(user)) {
 					return
 				}
 			}
@@ -211,9 +211,9 @@ func (o *Organization) fill(users []*directory.User) {
 		}
 		sorted = append(sorted, sortedNameOf(user))
 	}
-	tree.Fill(&o.usersName, users, func(user *directory.User) uint64 { return tree.Rank(user.UserNameKey) })
-	tree.Fill(&o.usersExt, external, func(user *directory.User) uint64 { return tree.Rank(user.ExternalID) })
-	tree.Fill(&o.usersEmail, emails, func(row emailRow) uint64 { return tree.Rank(row.email) })
+	tree.Fill(&o.usersByName, users, func(user *directory.User) uint64 { return tree.Rank(user.UserNameKey) })
+	tree.Fill(&o.usersByExternalID, external, func(user *directory.User) uint64 { return tree.Rank(user.ExternalID) })
+	tree.Fill(&o.usersByEmail, emails, func(row emailRow) uint64 { return tree.Rank(row.email) })
 	tree.Fill(&o.sorted, sorted, func(row sortedName) uint64 { return tree.Rank(row.name) })
 	indexes.Wait()
 }
@@ -221,14 +221,14 @@ func (o *Organization) fill(users []*directory.User) {
 // dropUserKeys removes old's index rows that user will not overwrite.
 func (o *Organization) dropUserKeys(old, user *directory.User) {
 	if user == nil || old.UserNameKey != user.UserNameKey {
-		tree.Delete(&o.usersName, old)
+		tree.Delete(&o.usersByName, old)
 	}
 	if old.ExternalID != "" && (user == nil || old.ExternalID != user.ExternalID) {
-		tree.Delete(&o.usersExt, old)
+		tree.Delete(&o.usersByExternalID, old)
 	}
 	for _, email := range old.Emails {
 		if user == nil || !slices.Contains(user.Emails, email) {
-			tree.Delete(&o.usersEmail, emailRow{email, old})
+			tree.Delete(&o.usersByEmail, emailRow{email, old})
 		}
 	}
 }
@@ -239,7 +239,7 @@ func (s *State) DeleteUser(o *Organization, user *directory.User) {
 	o.touchPerson(user.Number)
 	s.DeleteSessionsOf(o, user.Number, nil)
 	Links.deleteAll(o, o.LinksOf(user.ID))
-	o.leaveAll(user.Number)
+	o.removeFromAllGroups(user.Number)
 	o.dropUserKeys(user, nil)
 	o.names.Put(user.Number, "")
 	tree.Delete(&o.sorted, sortedNameOf(user))
@@ -249,10 +249,10 @@ func (s *State) DeleteUser(o *Organization, user *directory.User) {
 // PutGroup adds a group, or replaces old by it. It fills in the group's team.
 func (o *Organization) PutGroup(old, group *directory.Group) {
 	if old != nil && old.DisplayNameKey != group.DisplayNameKey {
-		tree.Delete(&o.groupsName, old)
+		tree.Delete(&o.groupsByName, old)
 	}
 	if old != nil && old.ExternalID != "" && old.ExternalID != group.ExternalID {
-		tree.Delete(&o.groupsExt, old)
+		tree.Delete(&o.groupsByExternalID, old)
 	}
 	switch {
 	case old != nil:
@@ -263,9 +263,9 @@ func (o *Organization) PutGroup(old, group *directory.Group) {
 	}
 	o.touchGroup(old, group)
 	o.groups.Set(group, old)
-	tree.Set(&o.groupsName, group)
+	tree.Set(&o.groupsByName, group)
 	if group.ExternalID != "" {
-		tree.Set(&o.groupsExt, group)
+		tree.Set(&o.groupsByExternalID, group)
 	}
 }
 
@@ -276,12 +276,12 @@ func (o *Organization) DeleteGroup(group *directory.Group) {
 	for _, member := range slices.Collect(o.MembersOf(group.Number)) {
 		o.RemoveMember(group.Number, member)
 	}
-	o.leaveAll(group.Number)
-	o.forgetImport(group.ID)
+	o.removeFromAllGroups(group.Number)
+	o.deleteImport(group.ID)
 	tree.Delete(&o.access.groups, teamRow{team: group.Team})
 	o.groups.Delete(group)
-	tree.Delete(&o.groupsName, group)
+	tree.Delete(&o.groupsByName, group)
 	if group.ExternalID != "" {
-		tree.Delete(&o.groupsExt, group)
+		tree.Delete(&o.groupsByExternalID, group)
 	}
 }

@@ -16,12 +16,12 @@ import (
 	"domicile/fsm/wire"
 )
 
-var home = Identity{Region: "eu", Cluster: "cluster-1"}
+var testIdentity = Identity{Region: "eu", Cluster: "cluster-1"}
 
-// small makes a state with one row at least in each tree.
-func small(t testing.TB) (*State, *Organization) {
+// newSampleState makes a state with one row at least in each tree.
+func newSampleState(t testing.TB) (*State, *Organization) {
 	t.Helper()
-	s := New(home)
+	s := New(testIdentity)
 	s.Begin(1000)
 	s.NextSeq()
 	s.PutOrganization(&directory.Organization{ID: "acme", OrganizationFields: directory.OrganizationFields{Slug: "acme", Domains: []string{"acme.example"}, BreakGlass: []string{"glass@acme.example"}}, Version: 1})
@@ -47,12 +47,12 @@ func small(t testing.TB) (*State, *Organization) {
 	o.AddMember(6, 1, 0)
 	o.AddMember(6, 7, 0)
 	o.AddMember(7, 2, 0)
-	provision(s, o)
-	live(s, o)
+	addProvisioningData(s, o)
+	addLifecycleData(s, o)
 	s.PutConnection(o, &directory.Connection{ID: "connection", Organization: "acme", Issuer: "https://idp", ClientID: "client"})
-	connect(s, o)
+	addConnectionData(s, o)
 	Links.Put(o, &directory.Link{Connection: "connection", Issuer: "https://idp", Subject: "s", User: "user-0"})
-	erased.Put(s, &directory.ErasedUser{User: "somebody", At: 900})
+	erasedUsers.Put(s, &directory.ErasedUser{User: "somebody", At: 900})
 	tombstones.Put(s, &directory.Tombstone{Organization: "gone", Deleted: 900, Active: []directory.Number{1}})
 	Freezes.Put(s, &directory.Freeze{Organization: "going", Seq: 1, Expires: 9999})
 	Moves.Put(s, &directory.Move{Organization: "away", State: directory.MoveLeft, Modified: 900})
@@ -60,10 +60,10 @@ func small(t testing.TB) (*State, *Organization) {
 	Sessions.Put(o, &directory.Session{
 		ID: "session", Hash: directory.Hash{2}, Organization: "acme", User: "user-0", UserNumber: 1, Connection: "connection", Expires: 9999,
 	})
-	signed(s, o)
-	o.AppendSignIn(&directory.SignIn{Seq: 1, At: 1000, Way: directory.WayLocal, Reason: "code_wrong", User: "user-4", Email: "user-4@acme.example"}, 1000, 1)
-	grant(s, o)
-	o.PutReference(directory.Reference{Kind: directory.OfUser, ID: "user-3", Value: "42"})
+	addSessionData(s, o)
+	o.AppendSignIn(&directory.SignIn{Seq: 1, At: 1000, Method: directory.SignInLocal, Reason: "code_wrong", User: "user-4", Email: "user-4@acme.example"}, 1000, 1)
+	addAccessData(s, o)
+	o.PutReference(directory.Reference{Kind: directory.ReferenceUser, ID: "user-3", Value: "42"})
 	Imports.Put(o, &directory.Imported{Organization: o.record.ID, ID: "user-3", SCIMID: "4711"})
 	SCIMPaths.Put(o, &directory.SCIMPath{Path: "/scim/v2"})
 	s.UseTransaction(directory.Hash{3}, 5000)
@@ -71,7 +71,7 @@ func small(t testing.TB) (*State, *Organization) {
 	return s, o
 }
 
-func ids[T any](seq iter.Seq[T], id func(T) directory.ResourceID) string {
+func joinIDs[T any](seq iter.Seq[T], id func(T) directory.ResourceID) string {
 	var list []string
 	for item := range seq {
 		list = append(list, string(id(item)))
@@ -83,28 +83,28 @@ func userID(u *directory.User) directory.ResourceID   { return u.ID }
 func groupID(g *directory.Group) directory.ResourceID { return g.ID }
 
 func TestOrganization_queries(t *testing.T) {
-	_, o := small(t)
+	_, o := newSampleState(t)
 	for name, c := range map[string]struct{ got, want string }{
-		"users":                 {ids(o.Users(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users from the third":  {ids(o.Users(directory.SourceSCIM, 2), userID), "user-2 user-3 user-4"},
-		"users past the end":    {ids(o.Users(directory.SourceSCIM, 5), userID), ""},
-		"users before all":      {ids(o.Users(directory.SourceSCIM, -1), userID), ""},
-		"users after number 3":  {ids(o.UsersAfter(directory.SourceSCIM, 3), userID), "user-3 user-4"},
-		"users after number 0":  {ids(o.UsersAfter(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users after the last":  {ids(o.UsersAfter(directory.SourceSCIM, math.MaxUint32), userID), ""},
-		"users by prefix":       {ids(o.UsersByNamePrefix("user-"), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users by whole name":   {ids(o.UsersByNamePrefix("user-3"), userID), "user-3"},
-		"users by no prefix":    {ids(o.UsersByNamePrefix("v"), userID), ""},
-		"users by external id":  {ids(o.UsersByExternalID("shared"), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users without one":     {ids(o.UsersByExternalID(""), userID), ""},
-		"users by one's e-mail": {ids(o.UsersByEmail("user-4@acme.example"), userID), "user-4"},
-		"users by all's e-mail": {ids(o.UsersByEmail("all@acme.example"), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users by part of one":  {ids(o.UsersByEmail("all"), userID), ""},
-		"groups":                {ids(o.Groups(directory.SourceSCIM, 1), groupID), "group-1 group-2"},
-		"groups after":          {ids(o.GroupsAfter(directory.SourceSCIM, 7), groupID), "group-2"},
-		"groups after the last": {ids(o.GroupsAfter(directory.SourceSCIM, math.MaxUint32), groupID), ""},
-		"groups by prefix":      {ids(o.GroupsByNamePrefix("group-"), groupID), "group-0 group-1 group-2"},
-		"groups by external id": {ids(o.GroupsByExternalID("shared"), groupID), "group-0 group-1 group-2"},
+		"users":                 {joinIDs(o.Users(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users from the third":  {joinIDs(o.Users(directory.SourceSCIM, 2), userID), "user-2 user-3 user-4"},
+		"users past the end":    {joinIDs(o.Users(directory.SourceSCIM, 5), userID), ""},
+		"users before all":      {joinIDs(o.Users(directory.SourceSCIM, -1), userID), ""},
+		"users after number 3":  {joinIDs(o.UsersAfter(directory.SourceSCIM, 3), userID), "user-3 user-4"},
+		"users after number 0":  {joinIDs(o.UsersAfter(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users after the last":  {joinIDs(o.UsersAfter(directory.SourceSCIM, math.MaxUint32), userID), ""},
+		"users by prefix":       {joinIDs(o.UsersByNamePrefix("user-"), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users by whole name":   {joinIDs(o.UsersByNamePrefix("user-3"), userID), "user-3"},
+		"users by no prefix":    {joinIDs(o.UsersByNamePrefix("v"), userID), ""},
+		"users by external id":  {joinIDs(o.UsersByExternalID("shared"), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users without one":     {joinIDs(o.UsersByExternalID(""), userID), ""},
+		"users by one's e-mail": {joinIDs(o.UsersByEmail("user-4@acme.example"), userID), "user-4"},
+		"users by all's e-mail": {joinIDs(o.UsersByEmail("all@acme.example"), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users by part of one":  {joinIDs(o.UsersByEmail("all"), userID), ""},
+		"groups":                {joinIDs(o.Groups(directory.SourceSCIM, 1), groupID), "group-1 group-2"},
+		"groups after":          {joinIDs(o.GroupsAfter(directory.SourceSCIM, 7), groupID), "group-2"},
+		"groups after the last": {joinIDs(o.GroupsAfter(directory.SourceSCIM, math.MaxUint32), groupID), ""},
+		"groups by prefix":      {joinIDs(o.GroupsByNamePrefix("group-"), groupID), "group-0 group-1 group-2"},
+		"groups by external id": {joinIDs(o.GroupsByExternalID("shared"), groupID), "group-0 group-1 group-2"},
 		"members":               {fmt.Sprint(slices.Collect(o.MembersOf(6))), "[1 7]"},
 		"containers":            {fmt.Sprint(slices.Collect(o.GroupsOf(7))), "[6]"},
 		"nobody's members":      {fmt.Sprint(slices.Collect(o.MembersOf(math.MaxUint32))), "[]"},
@@ -121,23 +121,23 @@ func TestOrganization_queries(t *testing.T) {
 }
 
 // Check finds each kind of disagreement: every sabotage breaks one index behind the methods' back.
-func TestCheck_findsFaults(t *testing.T) {
+func TestCheck_detectsInconsistentIndexes(t *testing.T) {
 	user := func(o *Organization) *directory.User { u, _ := o.User("user-0"); return u }
-	for name, sabotage := range map[string]func(*State, *Organization){
-		"user by name":         func(_ *State, o *Organization) { tree.Delete(&o.usersName, user(o)) },
-		"stale name":           func(_ *State, o *Organization) { tree.Set(&o.usersName, &directory.User{UserNameKey: "old"}) },
-		"stale external id":    func(_ *State, o *Organization) { tree.Set(&o.usersExt, &directory.User{ExternalID: "old"}) },
-		"stale e-mail":         func(_ *State, o *Organization) { tree.Set(&o.usersEmail, emailRow{"old", user(o)}) },
-		"missing e-mail":       func(_ *State, o *Organization) { tree.Delete(&o.usersEmail, emailRow{"all@acme.example", user(o)}) },
-		"stale group name":     func(_ *State, o *Organization) { tree.Set(&o.groupsName, &directory.Group{DisplayNameKey: "old"}) },
-		"stale group external": func(_ *State, o *Organization) { tree.Set(&o.groupsExt, &directory.Group{ExternalID: "old"}) },
+	for name, corrupt := range map[string]func(*State, *Organization){
+		"user by name":         func(_ *State, o *Organization) { tree.Delete(&o.usersByName, user(o)) },
+		"stale name":           func(_ *State, o *Organization) { tree.Set(&o.usersByName, &directory.User{UserNameKey: "old"}) },
+		"stale external id":    func(_ *State, o *Organization) { tree.Set(&o.usersByExternalID, &directory.User{ExternalID: "old"}) },
+		"stale e-mail":         func(_ *State, o *Organization) { tree.Set(&o.usersByEmail, emailRow{"old", user(o)}) },
+		"missing e-mail":       func(_ *State, o *Organization) { tree.Delete(&o.usersByEmail, emailRow{"all@acme.example", user(o)}) },
+		"stale group name":     func(_ *State, o *Organization) { tree.Set(&o.groupsByName, &directory.Group{DisplayNameKey: "old"}) },
+		"stale group external": func(_ *State, o *Organization) { tree.Set(&o.groupsByExternalID, &directory.Group{ExternalID: "old"}) },
 		"number not given":     func(_ *State, o *Organization) { o.next = 3 },
-		"one-way membership":   func(_ *State, o *Organization) { tree.Delete(&o.containers, container{member: 1, group: 6}) },
-		"stale container":      func(_ *State, o *Organization) { tree.Set(&o.containers, container{member: 3, group: 6}) },
+		"one-way membership":   func(_ *State, o *Organization) { tree.Delete(&o.memberGroups, memberGroup{member: 1, group: 6}) },
+		"stale container":      func(_ *State, o *Organization) { tree.Set(&o.memberGroups, memberGroup{member: 3, group: 6}) },
 		"member is nobody":     func(_ *State, o *Organization) { o.AddMember(6, 99, 0) },
 		"own member":           func(_ *State, o *Organization) { o.AddMember(6, 6, 0) },
 		"link of nobody":       func(s *State, o *Organization) { Links.Put(o, &directory.Link{Connection: "connection", User: "old"}) },
-		"slug":                 func(s *State, _ *Organization) { empty(&s.slugs) },
+		"slug":                 func(s *State, _ *Organization) { clearTree(&s.slugs) },
 		"stale domain":         func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"old.example", "acme"}) },
 		"domain":               func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"acme.example", "other"}) },
 		"session of the inactive": func(_ *State, o *Organization) {
@@ -146,20 +146,20 @@ func TestCheck_findsFaults(t *testing.T) {
 			o.PutUser(user(o), &u)
 		},
 	} {
-		s, _ := small(t)
+		s, _ := newSampleState(t)
 		if err := s.Publish().Check(); err != nil {
 			t.Fatal(err)
 		}
 		o, _ := s.Write("acme")
-		sabotage(s, o)
+		corrupt(s, o)
 		if s.Publish().Check() == nil {
 			t.Errorf("%s: not found", name)
 		}
 	}
 }
 
-func TestPublish_viewsStay(t *testing.T) {
-	s, _ := small(t)
+func TestPublish_viewsAreImmutable(t *testing.T) {
+	s, _ := newSampleState(t)
 	view := s.Publish()
 	digest := view.Digest()
 	o, _ := s.Write("acme")
@@ -181,7 +181,7 @@ func TestPublish_viewsStay(t *testing.T) {
 	}
 }
 
-func snapshotOf(t testing.TB, s *State) []byte {
+func takeSnapshot(t testing.TB, s *State) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	if err := s.Publish().Snapshot(&b); err != nil {
@@ -190,10 +190,10 @@ func snapshotOf(t testing.TB, s *State) []byte {
 	return b.Bytes()
 }
 
-func TestRestore_equals(t *testing.T) {
-	s, _ := small(t)
-	data := snapshotOf(t, s)
-	restored, err := Restore(bytes.NewReader(data), home, 1)
+func TestRestore_roundTrip(t *testing.T) {
+	s, _ := newSampleState(t)
+	data := takeSnapshot(t, s)
+	restored, err := Restore(bytes.NewReader(data), testIdentity, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -201,13 +201,13 @@ func TestRestore_equals(t *testing.T) {
 	if err := view.Check(); err != nil {
 		t.Error(err)
 	}
-	if !bytes.Equal(snapshotOf(t, restored), data) {
+	if !bytes.Equal(takeSnapshot(t, restored), data) {
 		t.Error("the snapshot of the restored state differs")
 	}
-	if view.Seq() != 1 || view.At() != 1000 || view.Level() != 1 || view.Identity() != home {
+	if view.Seq() != 1 || view.At() != 1000 || view.Level() != 1 || view.Identity() != testIdentity {
 		t.Errorf("header: seq %d at %d level %d of %v", view.Seq(), view.At(), view.Level(), view.Identity())
 	}
-	if row, ok := restored.Remembered([16]byte{4}); !ok || row.Result != "result" {
+	if row, ok := restored.RememberedResult([16]byte{4}); !ok || row.Result != "result" {
 		t.Error("a remembered result is lost")
 	}
 	o, _ := restored.Write("acme")
@@ -216,17 +216,17 @@ func TestRestore_equals(t *testing.T) {
 	}
 }
 
-func TestRestore_refuses(t *testing.T) {
-	s, _ := small(t)
-	data := snapshotOf(t, s)
-	for _, identity := range []Identity{{"us", home.Cluster}, {home.Region, "cluster-2"}} {
+func TestRestore_rejectsInvalidSnapshots(t *testing.T) {
+	s, _ := newSampleState(t)
+	data := takeSnapshot(t, s)
+	for _, identity := range []Identity{{"us", testIdentity.Cluster}, {testIdentity.Region, "cluster-2"}} {
 		_, err := Restore(bytes.NewReader(data), identity, 1)
-		if got, ok := errors.AsType[ErrForeign](err); !ok || got.Got != home || got.Have != identity {
+		if got, ok := errors.AsType[ErrForeign](err); !ok || got.Got != testIdentity || got.Have != identity {
 			t.Errorf("into %v: %v", identity, err)
 		}
 	}
 	s.SetLevel(3)
-	_, err := Restore(bytes.NewReader(snapshotOf(t, s)), home, 2)
+	_, err := Restore(bytes.NewReader(takeSnapshot(t, s)), testIdentity, 2)
 	if got, ok := errors.AsType[ErrLevel](err); !ok || got.Got != 3 || got.Have != 2 {
 		t.Errorf("level 3 into a binary of level 2: %v", err)
 	}
@@ -241,7 +241,7 @@ func TestRestore_refuses(t *testing.T) {
 		"wrong count":       append(slices.Clone(header), frameEnd, 1, 7),
 		"left over":         append(slices.Clone(header), frameEnd, 2, 1, 0),
 	} {
-		if _, err := Restore(bytes.NewReader(damaged), home, 1); !errors.Is(err, wire.ErrMalformed) {
+		if _, err := Restore(bytes.NewReader(damaged), testIdentity, 1); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: error is %v, want ErrMalformed", name, err)
 		}
 	}
@@ -249,13 +249,13 @@ func TestRestore_refuses(t *testing.T) {
 
 // FuzzRestore: hostile snapshots never panic, and what restores has a snapshot that restores to the same.
 func FuzzRestore(f *testing.F) {
-	s, _ := small(f)
-	data := snapshotOf(f, s)
+	s, _ := newSampleState(f)
+	data := takeSnapshot(f, s)
 	f.Add(data)
-	f.Add(snapshotOf(f, New(home)))
+	f.Add(takeSnapshot(f, New(testIdentity)))
 	f.Add(data[:len(data)/2])
 	f.Fuzz(func(t *testing.T, data []byte) {
-		restored, err := Restore(bytes.NewReader(data), home, 1)
+		restored, err := Restore(bytes.NewReader(data), testIdentity, 1)
 		if err != nil {
 			return
 		}
@@ -268,22 +268,22 @@ func FuzzRestore(f *testing.F) {
 			}
 		}
 		first := view.Digest()
-		again, err := Restore(bytes.NewReader(snapshotOf(t, &State{tables: view.tables})), home, 1)
-		if err == nil && view.Check() == nil && again.Publish().Digest() != first {
+		second, err := Restore(bytes.NewReader(takeSnapshot(t, &State{tables: view.tables})), testIdentity, 1)
+		if err == nil && view.Check() == nil && second.Publish().Digest() != first {
 			t.Error("a restored snapshot's snapshot differs")
 		}
 	})
 }
 
-// empty takes everything out of an index, for checks that must notice.
-func empty[T any](t *tree.Of[T]) {
+// clearTree takes everything out of an index, for checks that must notice.
+func clearTree[T any](t *tree.Of[T]) {
 	for _, item := range slices.Collect((*t).All()) {
 		tree.Delete(t, item)
 	}
 }
 
 func TestRememberedResults(t *testing.T) {
-	s := New(home)
+	s := New(testIdentity)
 	id := func(i int) [16]byte { return [16]byte{byte(i), byte(i >> 8)} }
 	for i := range 40_000 {
 		s.Remember(dedup.Result{ID: id(i), Deadline: directory.Time(i), Result: fmt.Sprint(i)})
@@ -291,30 +291,30 @@ func TestRememberedResults(t *testing.T) {
 	view := s.Publish()
 	s.Begin(300)
 	for i := range 40_000 {
-		row, ok := s.Remembered(id(i))
+		row, ok := s.RememberedResult(id(i))
 		if ok != (i >= 300) || ok && row.Result != fmt.Sprint(i) {
 			t.Fatalf("after the stamp 300, request %d is remembered: %v as %q", i, ok, row.Result)
 		}
 	}
 	s.Begin(50_000) // bounded: 32,768 rows at a time
-	if _, ok := s.Remembered(id(33_067)); ok {
+	if _, ok := s.RememberedResult(id(33_067)); ok {
 		t.Error("request 33067 is still remembered")
 	}
-	if _, ok := s.Remembered(id(33_068)); !ok {
+	if _, ok := s.RememberedResult(id(33_068)); !ok {
 		t.Error("more was forgotten at once than the bound allows")
 	}
 	var b bytes.Buffer
 	if err := s.Publish().Snapshot(&b); err != nil {
 		t.Fatal(err)
 	}
-	restored, err := Restore(&b, home, 1)
+	restored, err := Restore(&b, testIdentity, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range []*State{s, restored} {
 		s.Remember(dedup.Result{ID: id(50_000), Deadline: 90_000, Result: "late"})
 		s.Begin(60_000)
-		if row, ok := s.Remembered(id(50_000)); !ok || row.Result != "late" || len(s.results.All()) != 1 {
+		if row, ok := s.RememberedResult(id(50_000)); !ok || row.Result != "late" || len(s.results.All()) != 1 {
 			t.Errorf("the late request: %v %q, %d rows", ok, row.Result, len(s.results.All()))
 		}
 	}

@@ -26,34 +26,34 @@ func newSyncIndex() syncIndex {
 	})}
 }
 
-func (x *syncIndex) has(seq uint64, ordinal uint32) bool {
+func (x *syncIndex) covers(seq uint64, ordinal uint32) bool {
 	return seq < x.seq || seq == x.seq && ordinal < x.ordinal
 }
 
-// link adds a row to the index, if the index reaches that far.
-func (l *syncLog) link(row *syncRow) {
-	if l.index.has(row.seq, row.ordinal) {
-		for _, key := range l.show(row).Mentions() {
+// addToIndex adds a row to the index, if the index reaches that far.
+func (l *syncLog) addToIndex(row *syncRow) {
+	if l.index.covers(row.seq, row.ordinal) {
+		for _, key := range l.expand(row).SearchKeys() {
 			tree.Set(&l.index.mentions, syncMention{key, row})
 		}
 	}
 }
 
-// unlink reverses link. The row must still have the texts that it was linked with.
-func (l *syncLog) unlink(row *syncRow) {
-	if l.index.has(row.seq, row.ordinal) {
-		for _, key := range l.show(row).Mentions() {
+// removeFromIndex reverses link. The row must still have the texts that it was linked with.
+func (l *syncLog) removeFromIndex(row *syncRow) {
+	if l.index.covers(row.seq, row.ordinal) {
+		for _, key := range l.expand(row).SearchKeys() {
 			tree.Delete(&l.index.mentions, syncMention{key, row})
 		}
 	}
 }
 
-// mentioning returns the rows that mention a value, oldest first.
-func (l *syncLog) mentioning(value string) (rows []*syncRow) {
+// rowsMentioning returns the rows that mention a value, oldest first.
+func (l *syncLog) rowsMentioning(value string) (rows []*syncRow) {
 	x := &l.index
 	var added []syncMention
 	for row := range tree.From(l.rows, &syncRow{seq: x.seq, ordinal: x.ordinal}) {
-		for _, key := range l.show(row).Mentions() {
+		for _, key := range l.expand(row).SearchKeys() {
 			added = append(added, syncMention{key, row})
 		}
 		x.seq, x.ordinal = row.seq, row.ordinal+1
@@ -76,44 +76,44 @@ func (r *syncRow) changedUser() directory.ResourceID {
 	if r.common.Outcome() != directory.SyncChanged || r.common.Resource != "User" {
 		return ""
 	}
-	return directory.ResourceID(r.texts[:r.id])
+	return directory.ResourceID(r.packed[:r.id])
 }
 
 // namesOf returns the user names under which the log has changes of a user.
 func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
-	for _, row := range l.mentioning(string(user)) {
+	for _, row := range l.rowsMentioning(string(user)) {
 		if row.changedUser() == user {
-			names = append(names, row.texts[row.id:][:row.name])
+			names = append(names, row.packed[row.id:][:row.name])
 		}
 	}
 	return slices.Compact(names)
 }
 
-// forgetSyncRows anonymizes the rows about a person, and drops the requests of other rows that mention them. It needs the
+// eraseFromSyncLog anonymizes the rows about a person, and drops the requests of other rows that mention them. It needs the
 // person's SCIM id, so the sync log comes before Imports among the parts.
-func forgetSyncRows(e *erasure) {
-	if !e.complete() {
+func eraseFromSyncLog(e *erasure) {
+	if !e.isFullErasure() {
 		return
 	}
 	l, id := &e.organization.sync, string(e.user.ID)
-	ids := []personName{{text: id, before: unshared}, {text: e.organization.SCIMID(e.user.ID), before: unshared}}
+	ids := []personName{{value: id, sharedSince: notShared}, {value: e.organization.SCIMID(e.user.ID), sharedSince: notShared}}
 	for _, name := range slices.Concat(slices.Compact(ids), e.names) {
-		key := directory.SearchKey(name.text)
-		for _, stored := range l.mentioning(name.text) {
-			row := l.show(stored)
-			switch about := e.syncUser(row); {
-			case about == e.user.ID:
-				row.ID = about
+		key := directory.SearchKey(name.value)
+		for _, stored := range l.rowsMentioning(name.value) {
+			row := l.expand(stored)
+			switch subject := e.syncUser(row); {
+			case subject == e.user.ID:
+				row.ID = subject
 				row.Anonymize()
-			case !e.covers(name, row.At, about):
+			case !e.refersToPerson(name, row.At, subject):
 				continue
-			case about != "" || row.Resource == "Group":
+			case subject != "" || row.Resource == "Group":
 				row.DropMention(key)
-			case (name.display || name.text == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
+			case (name.isDisplayName || name.value == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
 				row.DropMention(key) // The request is for another user name, such as that of a namesake or of somebody who reports to the person.
 			default: // The request did not reach a user, such as a failed POST or a search.
 				row.Anonymize()
-				if directory.SearchKey(string(row.ID)) == key && name.text != id {
+				if directory.SearchKey(string(row.ID)) == key && name.value != id {
 					row.ID = directory.Erased
 				}
 			}
@@ -129,8 +129,8 @@ func (e *erasure) syncUser(row *directory.SyncRow) directory.ResourceID {
 		return ""
 	}
 	id := row.ID
-	if own, ok := e.organization.BySCIMID(false, string(id)); ok {
-		id = own
+	if internalID, ok := e.organization.BySCIMID(false, string(id)); ok {
+		id = internalID
 	}
 	if _, ok := e.otherUser(id); ok || id == e.user.ID {
 		return id
@@ -148,7 +148,7 @@ func (t *tables) RedactErased(o *Organization, row *directory.SyncRow) {
 	if !t.hasErasures(org) {
 		return
 	}
-	isErased := func(id directory.ResourceID) bool { return !o.Taken(id) && t.Erased(org, id) }
+	isErased := func(id directory.ResourceID) bool { return !o.IDInUse(id) && t.IsErased(org, id) }
 	if row.Resource == "User" {
 		switch {
 		case isErased(row.ID):
@@ -156,18 +156,18 @@ func (t *tables) RedactErased(o *Organization, row *directory.SyncRow) {
 			return
 		case row.Changed:
 			return
-		case !o.Taken(row.ID) && t.erasedSince(org, erasedSCIMID, string(row.ID), 0):
+		case !o.IDInUse(row.ID) && t.erasedSince(org, erasedSCIMID, string(row.ID), 0):
 			row.Anonymize()
 			row.ID = directory.Erased
 			return
 		}
 	}
-	for _, key := range row.Mentions() {
+	for _, key := range row.SearchKeys() {
 		switch {
 		case isErased(directory.ResourceID(key)): // The id may stay, but a request can have the person's name next to it.
 			row.DropRequest()
 		case row.Changed || !t.NameErasedSince(o, key, row.At):
-		case row.Resource == "Group" || o.Taken(row.ID) && directory.SearchKey(row.Name) != key:
+		case row.Resource == "Group" || o.IDInUse(row.ID) && directory.SearchKey(row.Name) != key:
 			row.DropMention(key)
 		default:
 			row.Anonymize()
@@ -178,17 +178,17 @@ func (t *tables) RedactErased(o *Organization, row *directory.SyncRow) {
 	}
 }
 
-func (c *checker) syncIndex(l *syncLog) {
+func (c *checker) checkSyncIndex(l *syncLog) {
 	mentions := 0
 	for row := range l.rows.All() {
-		if !l.index.has(row.seq, row.ordinal) {
+		if !l.index.covers(row.seq, row.ordinal) {
 			break
 		}
-		for _, key := range l.show(row).Mentions() {
+		for _, key := range l.expand(row).SearchKeys() {
 			found, ok := l.index.mentions.Get(syncMention{key, row})
-			c.holds(ok && found.row == row, "sync log row %d is not found by a value that it mentions", row.seq)
+			c.assert(ok && found.row == row, "sync log row %d is not found by a value that it mentions", row.seq)
 			mentions++
 		}
 	}
-	c.equal("sync log by mention", l.index.mentions.Len(), mentions)
+	c.assertCount("sync log by mention", l.index.mentions.Len(), mentions)
 }

@@ -10,22 +10,22 @@ import (
 	"domicile/fsm/wire"
 )
 
-// provider is an identity provider that writes into a sync log at some time.
-type provider struct {
+// fakeProvider is an identity provider that writes into a sync log at some time.
+type fakeProvider struct {
 	*State
 	t   testing.TB
 	now directory.Time
 }
 
-func newProvider(t testing.TB) *provider {
-	p := &provider{New(home), t, directory.DayTime(20_000)}
+func newFakeProvider(t testing.TB) *fakeProvider {
+	p := &fakeProvider{New(testIdentity), t, directory.DayTime(20_000)}
 	p.SetLevel(wire.SixthLevel)
 	p.PutOrganization(&directory.Organization{ID: "acme"})
 	return p
 }
 
-// sends writes n rows about people or groups, a millisecond apart; of each one change is there.
-func (p *provider) sends(n int, name string, row directory.SyncRow) {
+// send writes n rows about people or groups, a millisecond apart; of each one change is there.
+func (p *fakeProvider) send(n int, name string, row directory.SyncRow) {
 	o, _ := p.Write("acme")
 	for i := range n {
 		p.now += 1000
@@ -39,10 +39,10 @@ func (p *provider) sends(n int, name string, row directory.SyncRow) {
 	}
 }
 
-func (p *provider) waits(days int64) { p.now += directory.DayTime(days) }
+func (p *fakeProvider) advanceDays(days int64) { p.now += directory.DayTime(days) }
 
 // count counts the rows whose names begin so.
-func (p *provider) count(name string) (n int) {
+func (p *fakeProvider) count(name string) (n int) {
 	p.t.Helper()
 	view := p.Publish()
 	if err := view.Check(); err != nil {
@@ -58,26 +58,26 @@ func (p *provider) count(name string) (n int) {
 }
 
 var (
-	made    = directory.SyncRow{Resource: "User", Actor: "token:1", Changed: true, SyncNote: directory.SyncNote{Method: directory.SyncPost, Client: "Okta", Changes: []string{"userName", "emails"}}}
-	changed = directory.SyncRow{Resource: "User", Actor: "token:1", Changed: true, SyncNote: directory.SyncNote{Method: directory.SyncPatch, Client: "Okta", Changes: []string{"title"}}}
-	idle    = directory.SyncRow{Resource: "User", Actor: "token:1", SyncNote: directory.SyncNote{Method: directory.SyncPut, Client: "Okta"}}
-	failed  = directory.SyncRow{Resource: "User", Actor: "token:1", Status: 409, Detail: "taken", SyncNote: directory.SyncNote{Method: directory.SyncPost}}
+	createdRow = directory.SyncRow{Resource: "User", Actor: "token:1", Changed: true, SyncNote: directory.SyncNote{Method: directory.SyncPost, Client: "Okta", Changes: []string{"userName", "emails"}}}
+	changedRow = directory.SyncRow{Resource: "User", Actor: "token:1", Changed: true, SyncNote: directory.SyncNote{Method: directory.SyncPatch, Client: "Okta", Changes: []string{"title"}}}
+	idleRow    = directory.SyncRow{Resource: "User", Actor: "token:1", SyncNote: directory.SyncNote{Method: directory.SyncPut, Client: "Okta"}}
+	failedRow  = directory.SyncRow{Resource: "User", Actor: "token:1", Status: 409, Detail: "taken", SyncNote: directory.SyncNote{Method: directory.SyncPost}}
 )
 
 // One sync, of however many, does not push out what happened yesterday, and rows that changed nothing push out no change.
-func TestField_console12_yesterdayStays(t *testing.T) {
-	p := newProvider(t)
-	p.sends(300, "monday", changed)
-	p.sends(50, "refused", failed)
-	p.waits(1)
-	p.sends(100_000, "person", made)
+func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
+	p := newFakeProvider(t)
+	p.send(300, "monday", changedRow)
+	p.send(50, "refused", failedRow)
+	p.advanceDays(1)
+	p.send(100_000, "person", createdRow)
 	if n := p.count("person"); n != 100_000 {
 		t.Errorf("of 100,000 people who were made %d have a row", n)
 	}
-	p.waits(1)
-	p.sends(20_000, "again", changed)
-	p.sends(3*directory.MaxSyncIdle, "idle", idle)
-	p.sends(3*directory.MaxSyncFailures, "loop", failed)
+	p.advanceDays(1)
+	p.send(20_000, "again", changedRow)
+	p.send(3*directory.MaxSyncIdle, "idle", idleRow)
+	p.send(3*directory.MaxSyncFailures, "loop", failedRow)
 	for name, want := range map[string]int{"monday": 300, "refused": 50, "idle": directory.MaxSyncIdle, "loop": directory.MaxSyncFailures - 50} {
 		if n := p.count(name); n != want {
 			t.Errorf("%d rows of %s, want %d", n, name, want)
@@ -87,23 +87,23 @@ func TestField_console12_yesterdayStays(t *testing.T) {
 	if o.SyncCounts().Dropped == 0 {
 		t.Error("nothing says that rows are missing")
 	}
-	p.waits(29)
-	p.sends(100, "later", changed)
+	p.advanceDays(29)
+	p.send(100, "later", changedRow)
 	if n := p.count("monday"); n != 0 {
 		t.Errorf("%d rows are older than the log keeps any", n)
 	}
 }
 
 // A restored node drops the same rows as the others.
-func TestSyncLog_restored(t *testing.T) {
-	p := newProvider(t)
+func TestSyncLog_isUnchangedByRestore(t *testing.T) {
+	p := newFakeProvider(t)
 	for day := range 40 {
-		p.sends(directory.MaxSyncChanges/10+day, "change", changed)
-		p.sends(directory.MaxSyncIdle/7, "idle", idle)
-		p.sends(directory.MaxSyncFailures/9, "failure", failed)
-		p.waits(1)
+		p.send(directory.BaseSyncChangeLimit/10+day, "change", changedRow)
+		p.send(directory.MaxSyncIdle/7, "idle", idleRow)
+		p.send(directory.MaxSyncFailures/9, "failure", failedRow)
+		p.advanceDays(1)
 		view := p.Publish()
-		restored, err := Restore(bytes.NewReader(snapshotOf(t, p.State)), home, wire.SixthLevel)
+		restored, err := Restore(bytes.NewReader(takeSnapshot(t, p.State)), testIdentity, wire.SixthLevel)
 		if err != nil || restored.Publish().Digest() != view.Digest() {
 			t.Fatalf("day %d: the restored log differs (%v)", day, err)
 		}
@@ -111,7 +111,7 @@ func TestSyncLog_restored(t *testing.T) {
 			p.State = restored
 		}
 	}
-	if n := p.count("change"); n > directory.MaxSyncChanges+1 || n < directory.MaxSyncChanges-50 {
+	if n := p.count("change"); n > directory.BaseSyncChangeLimit+1 || n < directory.BaseSyncChangeLimit-50 {
 		t.Errorf("%d changes", n)
 	}
 }
@@ -125,8 +125,8 @@ func BenchmarkSyncLog_heap(b *testing.B) {
 		return m.HeapAlloc
 	}
 	for b.Loop() {
-		before, p := heap(), newProvider(b)
-		p.sends(100_000, "firstname.lastname", made)
+		before, p := heap(), newFakeProvider(b)
+		p.send(100_000, "firstname.lastname", createdRow)
 		b.ReportMetric(float64(heap()-before)/100_000, "B/row")
 		runtime.KeepAlive(p)
 	}
@@ -134,12 +134,12 @@ func BenchmarkSyncLog_heap(b *testing.B) {
 
 // SyncChange finds what a scan of the log finds, however many changes a second had, and whatever else is in the log.
 func TestSyncChange(t *testing.T) {
-	p, patched := newProvider(t), directory.SyncNote{Method: directory.SyncPatch}
+	p, patched := newFakeProvider(t), directory.SyncNote{Method: directory.SyncPatch}
 	for day := range int64(3) {
-		p.sends(1500, "changed", directory.SyncRow{Resource: "Group", Changed: true, SyncNote: patched})
-		p.sends(700, "failed", directory.SyncRow{Resource: "Group", Status: 400})
-		p.sends(5, "changed-again", directory.SyncRow{Resource: "Group", Changed: true, SyncNote: patched})
-		p.waits(day)
+		p.send(1500, "changed", directory.SyncRow{Resource: "Group", Changed: true, SyncNote: patched})
+		p.send(700, "failed", directory.SyncRow{Resource: "Group", Status: 400})
+		p.send(5, "changed-again", directory.SyncRow{Resource: "Group", Changed: true, SyncNote: patched})
+		p.advanceDays(day)
 	}
 	view := p.Publish()
 	o, _ := view.Organization("acme")

@@ -8,17 +8,17 @@ import (
 )
 
 // A dry run may publish its view in the middle of somebody else's write. No part of that write is lost.
-func TestPut_whileOthersPublish(t *testing.T) {
+func TestPut_survivesConcurrentPublish(t *testing.T) {
 	byName := &index[*directory.Role]{less: func(a, b *directory.Role) bool { return a.Name < b.Name }}
-	roles := declare(table[*directory.Role]{
+	roles := declareTable(table[*directory.Role]{
 		frame: frameRole, indexes: []*index[*directory.Role]{byName},
 		order: func(a, b *directory.Role) bool { tree.Publish(); return a.ID < b.ID },
 	})
-	s := New(home)
+	s := New(testIdentity)
 	for _, name := range []string{"before", "after"} {
 		roles.Put(s, &directory.Role{ID: "billing", RoleFields: directory.RoleFields{Name: name}})
 	}
-	if found, ok := roles.by(s, byName).Min(); !ok || found.Name != "after" || roles.by(s, byName).Len() != 1 {
+	if found, ok := roles.byIndex(s, byName).Min(); !ok || found.Name != "after" || roles.byIndex(s, byName).Len() != 1 {
 		t.Errorf("the index has %+v", found)
 	}
 }

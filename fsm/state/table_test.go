@@ -9,21 +9,21 @@ import (
 	"domicile/fsm/tree"
 )
 
-func copied[P any](record P) P {
+func cloneRecord[P any](record P) P {
 	other := reflect.New(reflect.TypeOf(record).Elem())
 	other.Elem().Set(reflect.ValueOf(record).Elem())
 	return other.Interface().(P)
 }
 
-// fault breaks a table behind its methods' back.
-type fault struct {
-	what   string
-	breaks func(s *State, o *Organization)
+// corruption breaks a table behind its methods' back.
+type corruption struct {
+	name  string
+	apply func(s *State, o *Organization)
 }
 
-// faults are those that View.Check must find in any table.
-func (t *table[P]) faults(local bool) (faults []fault) {
-	at := func(s *State, o *Organization) writer {
+// corruptions are those that View.Check must find in any table.
+func (t *table[P]) corruptions(local bool) (all []corruption) {
+	storeOf := func(s *State, o *Organization) writableStore {
 		if local {
 			return o
 		}
@@ -32,59 +32,59 @@ func (t *table[P]) faults(local bool) (faults []fault) {
 	trees := map[string]func(*State, *Organization) *tree.Of[P]{}
 	for i, x := range t.indexes {
 		trees[fmt.Sprintf("index %d", i)] = func(s *State, o *Organization) *tree.Of[P] {
-			in := at(s, o)
-			return &t.holder(in, x).indexes[i]
+			st := storeOf(s, o)
+			return &t.setForIndex(st, x).indexes[i]
 		}
 	}
-	for name, of := range trees {
-		faults = append(faults,
-			fault{name + " is empty", func(s *State, o *Organization) { empty(of(s, o)) }},
-			fault{name + " has another record", func(s *State, o *Organization) {
-				rows := of(s, o)
+	for name, treeOf := range trees {
+		all = append(all,
+			corruption{name + " is empty", func(s *State, o *Organization) { clearTree(treeOf(s, o)) }},
+			corruption{name + " has another record", func(s *State, o *Organization) {
+				rows := treeOf(s, o)
 				first, ok := (*rows).Min()
 				if !ok {
 					panic("the sample has no such record")
 				}
-				tree.Set(rows, copied(first))
+				tree.Set(rows, cloneRecord(first))
 			}})
 	}
 	if t.hashes != nil {
-		faults = append(faults, fault{"no hashes", func(s *State, o *Organization) { empty(&t.write(at(s, o).region()).hashes) }})
+		all = append(all, corruption{"no hashes", func(s *State, o *Organization) { clearTree(&t.writableSet(storeOf(s, o).regionSets()).hashes) }})
 	}
-	if len(faults) > 0 {
-		faults = append(faults, fault{"a record is missing", func(s *State, o *Organization) {
-			empty(&t.write(at(s, o).own()).rows)
+	if len(all) > 0 {
+		all = append(all, corruption{"a record is missing", func(s *State, o *Organization) {
+			clearTree(&t.writableSet(storeOf(s, o).ownSets()).rows)
 		}})
 	}
-	return faults
+	return all
 }
 
-func TestCheck_findsFaultsOfTables(t *testing.T) {
-	tables := map[bool][]part{true: {Sessions}}
+func TestCheck_detectsCorruptTables(t *testing.T) {
+	tables := map[bool][]snapshotPart{true: {Sessions}}
 	for table := range tablesIn(organizationParts) {
 		tables[true] = append(tables[true], table)
 	}
 	for table := range tablesIn(slices.Concat(regionParts, lastParts)) {
 		tables[false] = append(tables[false], table)
 	}
-	found := 0
+	tried := 0
 	for local, tables := range tables {
 		for _, table := range tables {
-			if outer, ok := table.(through); ok {
-				table = outer.kept
+			if outer, ok := table.(customTable); ok {
+				table = outer.anyTable
 			}
-			for _, fault := range table.(interface{ faults(local bool) []fault }).faults(local) {
-				s, _ := small(t)
+			for _, c := range table.(interface{ corruptions(local bool) []corruption }).corruptions(local) {
+				s, _ := newSampleState(t)
 				o, _ := s.Write("acme")
-				fault.breaks(s, o)
+				c.apply(s, o)
 				if s.Publish().Check() == nil {
-					t.Errorf("frame %d: %s, and nobody finds it", table.tag(), fault.what)
+					t.Errorf("frame %d: %s, and nobody finds it", table.tag(), c.name)
 				}
-				found++
+				tried++
 			}
 		}
 	}
-	if found < 50 {
-		t.Errorf("only %d faults were tried", found)
+	if tried < 50 {
+		t.Errorf("only %d faults were tried", tried)
 	}
 }

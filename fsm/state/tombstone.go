@@ -11,71 +11,73 @@ import (
 	"domicile/fsm/wire"
 )
 
-var tombstones = declare(table[*directory.Tombstone]{
+var tombstones = declareTable(table[*directory.Tombstone]{
 	frame: frameTombstone, fields: record.Tombstone,
 	order: func(a, b *directory.Tombstone) bool { return a.Organization < b.Organization },
-	end: func(t *directory.Tombstone) directory.Time {
-		return max(t.Arrived, t.Discarded, t.Deleted) + directory.ErasedLife
+	expiry: func(t *directory.Tombstone) directory.Time {
+		return max(t.Arrived, t.Discarded, t.Deleted) + directory.ErasedRetention
 	},
 
-	impersonal: "It has numbers and hashes.",
+	nothingToErase: "It has numbers and hashes.",
 })
 
 // Tombstone returns a copy of an organization's tombstone; its times are 0 for what did not happen.
 func (t *tables) Tombstone(id directory.OrganizationID) *directory.Tombstone {
 	blank := &directory.Tombstone{Organization: id}
-	if kept, ok := tombstones.get(t, blank); ok {
-		return new(*kept)
+	if stored, ok := tombstones.get(t, blank); ok {
+		return new(*stored)
 	}
 	return blank
 }
 
-// NoteArrival marks backups of an organization from before now as outdated.
-func (s *State) NoteArrival(id directory.OrganizationID) {
+// RecordArrival marks backups of an organization from before now as outdated.
+func (s *State) RecordArrival(id directory.OrganizationID) {
 	tombstones.Put(s, &directory.Tombstone{Organization: id, Arrived: s.at})
 }
 
-// NoteDiscard marks final archives of an organization from before now as outdated.
-func (s *State) NoteDiscard(id directory.OrganizationID) {
+// RecordDiscard marks final archives of an organization from before now as outdated.
+func (s *State) RecordDiscard(id directory.OrganizationID) {
 	t := s.Tombstone(id)
 	t.Discarded = s.at
 	tombstones.Put(s, t)
 }
 
-// hashOf stands for an address or a link in a tombstone.
-func (o *Organization) hashOf(texts ...string) directory.Hash {
-	return sha256.Sum256([]byte(strings.Join(append(texts, string(o.record.ID)), "\x00")))
+// fingerprint stands for an address or a link in a tombstone.
+func (o *Organization) fingerprint(values ...string) directory.Hash {
+	return sha256.Sum256([]byte(strings.Join(append(values, string(o.record.ID)), "\x00")))
 }
 
 func (o *Organization) linkHash(l *directory.Link) directory.Hash {
-	return o.hashOf(string(l.Connection), l.Issuer, l.Subject, string(l.User))
+	return o.fingerprint(string(l.Connection), l.Issuer, l.Subject, string(l.User))
 }
 
 // ConnectionFingerprint is a hash of what was chosen about a connection, including its secrets.
 func (o *Organization) ConnectionFingerprint(c *directory.Connection) directory.Hash {
 	var w wire.Writer
-	record.Connection(wire.Into(&w), &directory.Connection{
+	record.Connection(wire.ForWriter(&w), &directory.Connection{
 		ID: c.ID, Issuer: c.Issuer, ClientID: c.ClientID, ClientSecret: c.ClientSecret, PreviousSecret: c.PreviousSecret,
 		ConnectionSettings: c.ConnectionSettings, Domains: c.Domains, Enabled: c.Enabled,
 	})
-	return o.hashOf("connection", string(w.Bytes()))
+	return o.fingerprint("connection", string(w.Bytes()))
 }
 
 // WebhookFingerprint identifies the version of a webhook.
 func (o *Organization) WebhookFingerprint(w *directory.Webhook) directory.Hash {
-	return o.hashOf("webhook", string(w.ID), strconv.FormatUint(w.Version, 10))
+	return o.fingerprint("webhook", string(w.ID), strconv.FormatUint(w.Version, 10))
 }
 
 // DomainFingerprint is a hash of one of the organization's domains.
-func (o *Organization) DomainFingerprint(name string) directory.Hash { return o.hashOf("domain", name) }
+func (o *Organization) DomainFingerprint(name string) directory.Hash {
+	return o.fingerprint("domain", name)
+}
 
 // UserFingerprint is a hash of a user's addresses, and of who manages the user.
 func (o *Organization) UserFingerprint(u *directory.User) directory.Hash {
-	return o.hashOf(append([]string{"user", string(u.ID), strconv.Itoa(int(u.Source)), u.UserNameKey}, u.Emails...)...)
+	return o.fingerprint(append([]string{"user", string(u.ID), strconv.Itoa(int(u.Source)), u.UserNameKey}, u.Emails...)...)
 }
 
-// addDetails notes what a restore without a copy needs to tell which parts of a backup are outdated.
-func (s *State) addDetails(t *directory.Tombstone, o *Organization) {
+// addTombstoneDetails notes what a restore without a copy needs to tell which parts of a backup are outdated.
+func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 	org := o.record
 	t.Original = !o.IsTestCopy()
 	t.Detailed, t.Safeguards = true, directory.Safeguards{
@@ -104,10 +106,10 @@ func (s *State) addDetails(t *directory.Tombstone, o *Organization) {
 func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	t := &directory.Tombstone{
 		Organization: o.record.ID, Arrived: s.Tombstone(o.record.ID).Arrived, Deleted: s.at, Suspended: o.record.Suspended, Next: o.next,
-		Credentials: []directory.Hash{o.hashOf("root", o.record.RootEmail)}, Copy: copyName, Frozen: frozen,
+		Credentials: []directory.Hash{o.fingerprint("root", o.record.RootEmail)}, Copy: copyName, Frozen: frozen,
 	}
 	for _, address := range o.record.BreakGlass {
-		t.Credentials = append(t.Credentials, o.hashOf(address))
+		t.Credentials = append(t.Credentials, o.fingerprint(address))
 	}
 	for link := range o.Links() {
 		t.Credentials = append(t.Credentials, o.linkHash(link))
@@ -130,25 +132,25 @@ func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	for key := range s.KeysOf(o.record.ID) {
 		t.Credentials = append(t.Credentials, key.Hash)
 	}
-	for held := range o.AllCredentials() {
-		t.Credentials = append(t.Credentials, signInHashes(held)...)
+	for creds := range o.AllCredentials() {
+		t.Credentials = append(t.Credentials, signInHashes(creds)...)
 	}
 	if s.level >= wire.TenthLevel {
-		s.addDetails(t, o)
+		s.addTombstoneDetails(t, o)
 	}
 	tombstones.Put(s, t)
 }
 
-// KeepCredentials takes from an earlier state of a deleted organization the ways in that it did not have in the end.
-func (s *State) KeepCredentials(o *Organization, t *directory.Tombstone) {
+// DropRevokedCredentials takes from an earlier state of a deleted organization the ways in that it did not have in the end.
+func (s *State) DropRevokedCredentials(o *Organization, t *directory.Tombstone) {
 	valid := make(map[directory.Hash]bool, len(t.Credentials))
 	for _, hash := range t.Credentials {
 		valid[hash] = true
 	}
 	org := *o.record
 	org.Suspended, org.RootMoves, o.next = t.Suspended, nil, max(o.next, t.Next)
-	org.BreakGlass = slices.DeleteFunc(slices.Clone(org.BreakGlass), func(address string) bool { return !valid[o.hashOf(address)] })
-	if !valid[o.hashOf("root", org.RootEmail)] {
+	org.BreakGlass = slices.DeleteFunc(slices.Clone(org.BreakGlass), func(address string) bool { return !valid[o.fingerprint(address)] })
+	if !valid[o.fingerprint("root", org.RootEmail)] {
 		org.RootEmail = ""
 	}
 	s.PutOrganization(&org)
@@ -160,10 +162,10 @@ func (s *State) KeepCredentials(o *Organization, t *directory.Tombstone) {
 		}
 	}
 	Keys.deleteFunc(s, func(key *directory.Key) bool { return key.Organization == o.record.ID && !valid[key.Hash] })
-	for _, held := range slices.Collect(o.AllCredentials()) {
-		next := *held
-		next.Passkeys = slices.DeleteFunc(slices.Clone(held.Passkeys), func(p directory.Passkey) bool { return !valid[passkeyHash(p.ID)] })
-		next.Recovery = slices.DeleteFunc(slices.Clone(held.Recovery), func(code directory.Hash) bool { return !valid[code] })
+	for _, creds := range slices.Collect(o.AllCredentials()) {
+		next := *creds
+		next.Passkeys = slices.DeleteFunc(slices.Clone(creds.Passkeys), func(p directory.Passkey) bool { return !valid[passkeyHash(p.ID)] })
+		next.Recovery = slices.DeleteFunc(slices.Clone(creds.Recovery), func(code directory.Hash) bool { return !valid[code] })
 		next.Links = nil
 		s.PutCredentials(o, &next)
 	}

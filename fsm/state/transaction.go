@@ -11,15 +11,15 @@ type transaction struct {
 	expires directory.Time
 }
 
-var transactions = declare(table[*transaction]{
+var transactions = declareTable(table[*transaction]{
 	frame: frameTransaction, fields: func(f wire.Fields, t *transaction) {
 		f.Fixed(t.hash[:])
 		wire.Int(f, &t.expires)
 	},
-	order: func(a, b *transaction) bool { return less(a.hash, b.hash) },
-	end:   func(t *transaction) directory.Time { return t.expires + 1 }, // it may still be used at that very time
+	order:  func(a, b *transaction) bool { return lessHash(a.hash, b.hash) },
+	expiry: func(t *transaction) directory.Time { return t.expires + 1 }, // it may still be used at that very time
 
-	impersonal: "It has hashes of random values.",
+	nothingToErase: "It has hashes of random values.",
 })
 
 // TransactionUsed reports whether a sign-in transaction was consumed.

@@ -39,7 +39,7 @@ type tables struct {
 	domains       tree.Of[nameRow]         // by domain
 	referenceIDs  tree.Of[nameRow]         // by reference id
 	events                                 // of every organization
-	records       records                  // of tables, and what spans the organizations of theirs
+	sets          recordSets               // of tables, and what spans the organizations of theirs
 
 	results dedup.Results
 }
@@ -92,15 +92,15 @@ func (t *tables) Organization(id directory.OrganizationID) (*Organization, bool)
 
 // OrganizationBySlug finds an organization by its slug.
 func (t *tables) OrganizationBySlug(slug string) (*Organization, bool) {
-	return t.named(t.slugs, slug)
+	return t.lookupOrganization(t.slugs, slug)
 }
 
 // OrganizationByDomain finds the organization that a (folded) e-mail domain belongs to.
 func (t *tables) OrganizationByDomain(domain string) (*Organization, bool) {
-	return t.named(t.domains, domain)
+	return t.lookupOrganization(t.domains, domain)
 }
 
-func (t *tables) named(names tree.Of[nameRow], name string) (*Organization, bool) {
+func (t *tables) lookupOrganization(names tree.Of[nameRow], name string) (*Organization, bool) {
 	row, ok := names.Get(nameRow{name: name})
 	if !ok {
 		return nil, false
@@ -110,7 +110,7 @@ func (t *tables) named(names tree.Of[nameRow], name string) (*Organization, bool
 
 // Organizations iterates over the organizations by id.
 func (t *tables) Organizations() iter.Seq[*Organization] {
-	return tree.Pick(t.organizations.All(), func(row organizationRow) (*Organization, bool) { return row.organization, true })
+	return tree.MapWhile(t.organizations.All(), func(row organizationRow) (*Organization, bool) { return row.organization, true })
 }
 
 // OrganizationCount counts the organizations.

@@ -9,14 +9,14 @@ import (
 )
 
 // Webhooks of the region itself come first.
-var Webhooks = declare(table[*directory.Webhook]{
+var Webhooks = declareTable(table[*directory.Webhook]{
 	frame: frameWebhook, fields: record.Webhook, secrets: (*directory.Webhook).Secrets,
 	order: func(a, b *directory.Webhook) bool {
 		return a.Organization < b.Organization || a.Organization == b.Organization && a.ID < b.ID
 	},
 	organization: func(w *directory.Webhook) directory.OrganizationID { return w.Organization },
 
-	impersonal: "It has settings, and a position in the feed.",
+	nothingToErase: "It has settings, and a position in the feed.",
 })
 
 // Webhook finds a webhook of an organization, or one of the region itself.

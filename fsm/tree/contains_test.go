@@ -6,18 +6,18 @@ import (
 	"testing"
 )
 
-func TestContains_isThatOfStrings(t *testing.T) {
+func TestContains_matchesStringsContains(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	some := func(most int) string {
-		text := make([]byte, r.IntN(most))
+	randomString := func(maxLen int) string {
+		text := make([]byte, r.IntN(maxLen))
 		for i := range text {
 			text[i] = "a`\xe1"[r.IntN(3)] // which differ in the lowest and the highest bit
 		}
 		return string(text)
 	}
 	for range 50_000 {
-		if text, part := some(50), some(7); contains(text, part) != strings.Contains(text, part) {
-			t.Fatalf("%q in %q", part, text)
+		if text, substr := randomString(50), randomString(7); contains(text, substr) != strings.Contains(text, substr) {
+			t.Fatalf("%q in %q", substr, text)
 		}
 	}
 }

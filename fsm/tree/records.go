@@ -12,12 +12,12 @@ import (
 type Records[T any] struct {
 	ids    Of[idRow[T]]
 	order  Of[orderRow[T]]
-	head   func(*T) Head
+	keysOf func(*T) RecordKeys
 	counts [directory.SourceJIT + 1]int // by source
 }
 
-// Head is what places a record.
-type Head struct {
+// RecordKeys is what places a record.
+type RecordKeys struct {
 	ID     directory.ResourceID
 	Number directory.Number
 	Source directory.Source
@@ -39,9 +39,9 @@ type orderRow[T any] struct {
 }
 
 // NewRecords makes an empty set; headOf tells what places a record.
-func NewRecords[T any](headOf func(*T) Head) Records[T] {
+func NewRecords[T any](keysOf func(*T) RecordKeys) Records[T] {
 	return Records[T]{
-		head: headOf,
+		keysOf: keysOf,
 		ids: New(func(a, b idRow[T]) bool {
 			switch {
 			case a.hash != b.hash:
@@ -49,7 +49,7 @@ func NewRecords[T any](headOf func(*T) Head) Records[T] {
 			case a.record == nil || b.record == nil:
 				return false
 			}
-			return headOf(a.record).ID < headOf(b.record).ID
+			return keysOf(a.record).ID < keysOf(b.record).ID
 		}),
 		order: New(func(a, b orderRow[T]) bool {
 			return a.source < b.source || a.source == b.source && a.number < b.number
@@ -68,9 +68,9 @@ func hashOf(id directory.ResourceID) uint64 {
 
 // Set adds a record, or replaces the one with its id; the two have the same number.
 func (r *Records[T]) Set(record, old *T) {
-	h := r.head(record)
-	if old != nil && r.head(old).Source != h.Source {
-		r.removeOrder(r.head(old))
+	h := r.keysOf(record)
+	if old != nil && r.keysOf(old).Source != h.Source {
+		r.removeOrder(r.keysOf(old))
 	}
 	Set(&r.ids, idRow[T]{hashOf(h.ID), record})
 	if _, had := Set(&r.order, orderRow[T]{h.Source, h.Active, h.Number, record}); !had {
@@ -82,7 +82,7 @@ func (r *Records[T]) Set(record, old *T) {
 func FillRecords[T any](r *Records[T], records []*T) {
 	ids, order := make([]idRow[T], len(records)), make([]orderRow[T], len(records))
 	for i, record := range records {
-		h := r.head(record)
+		h := r.keysOf(record)
 		ids[i], order[i] = idRow[T]{hashOf(h.ID), record}, orderRow[T]{h.Source, h.Active, h.Number, record}
 		r.counts[h.Source]++
 	}
@@ -92,12 +92,12 @@ func FillRecords[T any](r *Records[T], records []*T) {
 
 // Delete removes a record.
 func (r *Records[T]) Delete(record *T) {
-	h := r.head(record)
+	h := r.keysOf(record)
 	Delete(&r.ids, idRow[T]{hashOf(h.ID), record})
 	r.removeOrder(h)
 }
 
-func (r *Records[T]) removeOrder(h Head) {
+func (r *Records[T]) removeOrder(h RecordKeys) {
 	if _, ok := Delete(&r.order, orderRow[T]{source: h.Source, number: h.Number}); ok {
 		r.counts[h.Source]--
 	}
@@ -109,37 +109,37 @@ func (r *Records[T]) Len() int { return r.ids.Len() }
 // ByID finds a record by its id.
 func (r *Records[T]) ByID(id directory.ResourceID) (*T, bool) {
 	row, ok := r.ids.Get(idRow[T]{hash: hashOf(id)})
-	if ok && r.head(row.record).ID != id {
-		return r.colliding(id)
+	if ok && r.keysOf(row.record).ID != id {
+		return r.findAmongCollisions(id)
 	}
 	return row.record, ok
 }
 
-// colliding finds a record whose id has the same hash as another one.
-func (r *Records[T]) colliding(id directory.ResourceID) (*T, bool) {
+// findAmongCollisions finds a record whose id has the same hash as another one.
+func (r *Records[T]) findAmongCollisions(id directory.ResourceID) (*T, bool) {
 	hash := hashOf(id)
 	for row := range From(r.ids, idRow[T]{hash: hash - 1}) {
 		if row.hash != hash {
 			break
 		}
-		if r.head(row.record).ID == id {
+		if r.keysOf(row.record).ID == id {
 			return row.record, true
 		}
 	}
 	return nil, false
 }
 
-// Run returns the numbers of the first ids, as far as their records follow each other in creation order, with small gaps. The members of a
+// LookupRun returns the numbers of the first ids, as far as their records follow each other in creation order, with small gaps. The members of a
 // large group do, and the next record is found much faster than any other.
-func (r *Records[T]) Run(ids []directory.ResourceID) (numbers []directory.Number) {
+func (r *Records[T]) LookupRun(ids []directory.ResourceID) (numbers []directory.Number) {
 	const maxGap = 3
 	first, ok := r.ByID(ids[0])
 	if !ok {
 		return nil
 	}
-	h, gap := r.head(first), 0
+	h, gap := r.keysOf(first), 0
 	for row := range From(r.order, orderRow[T]{source: h.Source, number: h.Number}) {
-		if gap++; r.head(row.record).ID == ids[len(numbers)] {
+		if gap++; r.keysOf(row.record).ID == ids[len(numbers)] {
 			numbers, gap = append(numbers, row.number), 0
 		}
 		if gap > maxGap || len(numbers) == len(ids) {
@@ -162,17 +162,17 @@ func (r *Records[T]) ByNumber(n directory.Number) (*T, bool) {
 	return nil, false
 }
 
-// Among returns those of many numbers, which ascend, that are of records of one source; of active ones, if only these are wanted. It touches
+// FilterNumbers returns those of many numbers, which ascend, that are of records of one source; of active ones, if only these are wanted. It touches
 // no record.
-func (r *Records[T]) Among(source directory.Source, numbers []directory.Number, active bool) []directory.Number {
+func (r *Records[T]) FilterNumbers(source directory.Source, numbers []directory.Number, activeOnly bool) []directory.Number {
 	if r.counts[source] == 0 || len(numbers) == 0 {
 		return nil
 	}
 	found := make([]directory.Number, 0, min(len(numbers), r.counts[source]))
-	const dense = 16 // to read this many rows takes as long as to find one
-	if first, last := numbers[0], numbers[len(numbers)-1]; int(last-first)/dense > len(numbers) {
+	const rowsPerLookup = 16 // to read this many rows takes as long as to find one
+	if first, last := numbers[0], numbers[len(numbers)-1]; int(last-first)/rowsPerLookup > len(numbers) {
 		for _, n := range numbers {
-			if row, ok := r.order.Get(orderRow[T]{source: source, number: n}); ok && (row.active || !active) {
+			if row, ok := r.order.Get(orderRow[T]{source: source, number: n}); ok && (row.active || !activeOnly) {
 				found = append(found, n)
 			}
 		}
@@ -185,7 +185,7 @@ func (r *Records[T]) Among(source directory.Source, numbers []directory.Number, 
 		if len(numbers) == 0 || row.source != source {
 			break
 		}
-		if numbers[0] == row.number && (row.active || !active) {
+		if numbers[0] == row.number && (row.active || !activeOnly) {
 			found = append(found, row.number)
 		}
 	}
@@ -199,13 +199,13 @@ func (r *Records[T]) Count(source directory.Source) int { return r.counts[source
 func (r *Records[T]) Check() error {
 	var counts [len(r.counts)]int
 	for record := range r.All() {
-		head := r.head(record)
-		counts[head.Source]++
-		if row, ok := r.order.Get(orderRow[T]{source: head.Source, number: head.Number}); !ok || row.active != head.Active {
-			return fmt.Errorf("in order: %s is active or not, and somebody else knows better", head.ID)
+		keys := r.keysOf(record)
+		counts[keys.Source]++
+		if row, ok := r.order.Get(orderRow[T]{source: keys.Source, number: keys.Number}); !ok || row.active != keys.Active {
+			return fmt.Errorf("in order: %s is active or not, and somebody else knows better", keys.ID)
 		}
-		if found, ok := r.ByID(head.ID); !ok || found != record {
-			return fmt.Errorf("by id: %s is another record or none", head.ID)
+		if found, ok := r.ByID(keys.ID); !ok || found != record {
+			return fmt.Errorf("by id: %s is another record or none", keys.ID)
 		}
 	}
 	if counts != r.counts || r.ids.Len() != r.order.Len() {

@@ -8,8 +8,8 @@ import (
 )
 
 // Check finds each kind of disagreement: every sabotage breaks one index behind the methods' back.
-func TestRecords_checkFindsFaults(t *testing.T) {
-	for name, sabotage := range map[string]func(*Records[directory.User]){
+func TestRecords_checkDetectsInconsistentIndexes(t *testing.T) {
+	for name, corrupt := range map[string]func(*Records[directory.User]){
 		"nothing": func(*Records[directory.User]) {},
 		"another record by id": func(r *Records[directory.User]) {
 			Set(&r.ids, idRow[directory.User]{hashOf("ada"), &directory.User{ID: "ada"}})
@@ -22,9 +22,9 @@ func TestRecords_checkFindsFaults(t *testing.T) {
 		},
 		"a wrong count": func(r *Records[directory.User]) { r.counts[directory.SourceSCIM]++ },
 	} {
-		users := NewRecords(func(u *directory.User) Head { return Head{u.ID, u.Number, u.Source, u.Active} })
+		users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 		users.Set(&directory.User{ID: "ada", Number: 1, Source: directory.SourceSCIM}, nil)
-		sabotage(&users)
+		corrupt(&users)
 		if err := users.Check(); (err == nil) != (name == "nothing") {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -32,8 +32,8 @@ func TestRecords_checkFindsFaults(t *testing.T) {
 }
 
 // Among finds the same whether it reads all rows between the first and the last number, or looks for each.
-func TestRecords_Among(t *testing.T) {
-	users := NewRecords(func(u *directory.User) Head { return Head{u.ID, u.Number, u.Source, u.Active} })
+func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
+	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 	for i := range directory.Number(1000) {
 		users.Set(&directory.User{ID: directory.ResourceID(fmt.Sprint(i)), Number: 2*i + 1, Source: directory.SourceSCIM, Active: i%3 == 0}, nil)
 	}
@@ -48,15 +48,15 @@ func TestRecords_Among(t *testing.T) {
 		"behind all":   {[]directory.Number{3000, 3001}, "[]", "[]"},
 		"only numbers": {[]directory.Number{4}, "[]", "[]"},
 	} {
-		all, active := fmt.Sprint(users.Among(directory.SourceSCIM, c.numbers, false)), fmt.Sprint(users.Among(directory.SourceSCIM, c.numbers, true))
+		all, active := fmt.Sprint(users.FilterNumbers(directory.SourceSCIM, c.numbers, false)), fmt.Sprint(users.FilterNumbers(directory.SourceSCIM, c.numbers, true))
 		if all != c.all || active != c.active {
 			t.Errorf("%s: %s, active %s", name, all, active)
 		}
 	}
 }
 
-func TestRecords_ByID_amongEqualHashes(t *testing.T) {
-	users := NewRecords(func(u *directory.User) Head { return Head{ID: u.ID} })
+func TestRecords_ByID_handlesHashCollisions(t *testing.T) {
+	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{ID: u.ID} })
 	for i := range 200 { // more than one node holds
 		Set(&users.ids, idRow[directory.User]{hashOf("ada"), &directory.User{ID: directory.ResourceID(fmt.Sprint("b", i))}})
 	}
@@ -69,8 +69,8 @@ func TestRecords_ByID_amongEqualHashes(t *testing.T) {
 	}
 }
 
-func TestRecords_Run(t *testing.T) {
-	users := NewRecords(func(u *directory.User) Head { return Head{u.ID, u.Number, u.Source, u.Active} })
+func TestRecords_resolvesRunOfNearbyIDs(t *testing.T) {
+	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 	for i, id := range "abcdefghij" {
 		users.Set(&directory.User{ID: directory.ResourceID(id), Number: directory.Number(i + 1), Source: directory.SourceSCIM}, nil)
 	}
@@ -81,7 +81,7 @@ func TestRecords_Run(t *testing.T) {
 		for _, id := range ids {
 			list = append(list, directory.ResourceID(id))
 		}
-		if got := fmt.Sprint(users.Run(list)); got != want {
+		if got := fmt.Sprint(users.LookupRun(list)); got != want {
 			t.Errorf("%s: %s, want %s", ids, got, want)
 		}
 	}

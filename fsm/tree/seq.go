@@ -2,11 +2,11 @@ package tree
 
 import "iter"
 
-// Pick goes over what pick makes of each item, up to the first that it does not want.
-func Pick[T, U any](seq iter.Seq[T], pick func(T) (U, bool)) iter.Seq[U] {
+// MapWhile goes over what pick makes of each item, up to the first that it does not want.
+func MapWhile[T, U any](seq iter.Seq[T], convert func(T) (U, bool)) iter.Seq[U] {
 	return func(yield func(U) bool) {
 		for item := range seq {
-			if picked, ok := pick(item); !ok || !yield(picked) {
+			if converted, ok := convert(item); !ok || !yield(converted) {
 				return
 			}
 		}

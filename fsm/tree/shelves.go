@@ -9,76 +9,76 @@ import (
 	"domicile/fsm/directory"
 )
 
-// shelfSize is how many lines are in one text. Larger shelves are searched faster and cost more at each write.
-const shelfSize = 16
+// linesPerBlock is how many lines are in one text. Larger shelves are searched faster and cost more at each write.
+const linesPerBlock = 16
 
-// Shelves have a line of text for each of many numbers, several in one text, so that a search reads memory in a row.
-type Shelves struct{ all Of[shelf] }
+// SearchIndex have a line of text for each of many numbers, several in one text, so that a search reads memory in a row.
+type SearchIndex struct{ blocks Of[textBlock] }
 
-type shelf struct {
+type textBlock struct {
 	number directory.Number // of its first line, in shelves
 	text   string           // its lines in order
 }
 
-// NewShelves makes empty ones.
-func NewShelves() Shelves {
-	return Shelves{New(func(a, b shelf) bool { return a.number < b.number })}
+// NewSearchIndex makes empty ones.
+func NewSearchIndex() SearchIndex {
+	return SearchIndex{New(func(a, b textBlock) bool { return a.number < b.number })}
 }
 
 // Put makes a line that of a number; none is empty.
-func (s *Shelves) Put(number directory.Number, line string) {
-	present, ok := s.all.Get(shelf{number: number / shelfSize})
+func (s *SearchIndex) Put(number directory.Number, line string) {
+	block, ok := s.blocks.Get(textBlock{number: number / linesPerBlock})
 	if !ok {
-		present.text = strings.Repeat("\n", shelfSize-1)
+		block.text = strings.Repeat("\n", linesPerBlock-1)
 	}
 	begin := 0
-	for range number % shelfSize {
-		begin += strings.IndexByte(present.text[begin:], '\n') + 1
+	for range number % linesPerBlock {
+		begin += strings.IndexByte(block.text[begin:], '\n') + 1
 	}
 	rest := ""
-	if end := strings.IndexByte(present.text[begin:], '\n'); end >= 0 {
-		rest = present.text[begin+end:]
+	if end := strings.IndexByte(block.text[begin:], '\n'); end >= 0 {
+		rest = block.text[begin+end:]
 	}
-	Set(&s.all, shelf{number / shelfSize, present.text[:begin] + line + rest})
+	Set(&s.blocks, textBlock{number / linesPerBlock, block.text[:begin] + line + rest})
 }
 
 // Fill puts the lines of many numbers, which ascend, onto empty shelves.
-func (s *Shelves) Fill(lines iter.Seq2[directory.Number, string]) {
+func (s *SearchIndex) Fill(lines iter.Seq2[directory.Number, string]) {
 	var text []byte
-	present, place := directory.Number(0), directory.Number(0)
-	put := func() {
-		for ; place < shelfSize-1; place++ {
+	blockNumber, offset := directory.Number(0), directory.Number(0)
+	flush := func() {
+		for ; offset < linesPerBlock-1; offset++ {
 			text = append(text, '\n')
 		}
-		Append(&s.all, shelf{present, string(text)})
-		text, place = text[:0], 0
+		Append(&s.blocks, textBlock{blockNumber, string(text)})
+		text, offset = text[:0], 0
 	}
 	for number, line := range lines {
-		if number/shelfSize != present {
+		if number/linesPerBlock != blockNumber {
 			if len(text) > 0 {
-				put()
+				flush()
 			}
-			present = number / shelfSize
+			blockNumber = number / linesPerBlock
 		}
-		for ; place < number%shelfSize; place++ {
+		for ; offset < number%linesPerBlock; offset++ {
 			text = append(text, '\n')
 		}
 		text = append(text, line...)
 	}
 	if len(text) > 0 {
-		put()
+		flush()
 	}
 }
 
-// Near iterates over the numbers above n that share a text in which a part stands: all whose lines hold it, and some others.
-func (s *Shelves) Near(part string, n directory.Number) iter.Seq[directory.Number] {
+// Candidates iterates over the numbers above n that share a text in which a part stands: all whose lines hold it, and some others.
+func (s *SearchIndex) Candidates(query string, n directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
-		for shelf := range From(s.all, shelf{number: (n + 1) / shelfSize}) {
-			if !contains(shelf.text, part) {
+		for block := range From(s.blocks, textBlock{number: (n + 1) / linesPerBlock}) {
+			if !contains(block.text, query) {
 				continue
 			}
-			first := shelf.number * shelfSize
-			for number := max(first, n+1); number < first+shelfSize; number++ {
+			first := block.number * linesPerBlock
+			for number := max(first, n+1); number < first+linesPerBlock; number++ {
 				if !yield(number) {
 					return
 				}
@@ -89,30 +89,30 @@ func (s *Shelves) Near(part string, n directory.Number) iter.Seq[directory.Numbe
 
 // contains is strings.Contains for names, in which the first letter of a part is common: it looks at eight places at once, and compares only where
 // the first and the last byte both fit.
-func contains(text, part string) bool {
+func contains(text, substr string) bool {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
-	if len(part) < 2 {
-		return strings.Contains(text, part)
+	if len(substr) < 2 {
+		return strings.Contains(text, substr)
 	}
-	end := len(part) - 1
-	first, last := ones*uint64(part[0]), ones*uint64(part[end])
+	end := len(substr) - 1
+	first, last := ones*uint64(substr[0]), ones*uint64(substr[end])
 	for ; len(text) >= end+8; text = text[8:] {
 		differ := (binary.LittleEndian.Uint64([]byte(text[:8])) ^ first) | (binary.LittleEndian.Uint64([]byte(text[end:end+8])) ^ last)
 		for zeros := (differ - ones) &^ differ & highs; zeros != 0; zeros &= zeros - 1 {
-			if strings.HasPrefix(text[bits.TrailingZeros64(zeros)/8:], part) {
+			if strings.HasPrefix(text[bits.TrailingZeros64(zeros)/8:], substr) {
 				return true
 			}
 		}
 	}
-	return strings.Contains(text, part)
+	return strings.Contains(text, substr)
 }
 
 // Lines iterates over the lines that are not empty.
-func (s *Shelves) Lines() iter.Seq2[directory.Number, string] {
+func (s *SearchIndex) Lines() iter.Seq2[directory.Number, string] {
 	return func(yield func(directory.Number, string) bool) {
-		for shelf := range s.all.All() {
-			for i, line := range strings.Split(shelf.text, "\n") {
-				if line != "" && !yield(shelf.number*shelfSize+directory.Number(i), line) {
+		for block := range s.blocks.All() {
+			for i, line := range strings.Split(block.text, "\n") {
+				if line != "" && !yield(block.number*linesPerBlock+directory.Number(i), line) {
 					return
 				}
 			}

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// evens has the first n even numbers.
-func evens(n int) (set Of[int], all []int) {
+// newEvenSet has the first n even numbers.
+func newEvenSet(n int) (set Of[int], all []int) {
 	set = New(func(a, b int) bool { return a < b })
 	for i := range n {
 		Set(&set, 2*i)
@@ -17,7 +17,7 @@ func evens(n int) (set Of[int], all []int) {
 
 func TestFrom(t *testing.T) {
 	for _, n := range []int{0, 1, batchSize - 1, batchSize, batchSize + 1, 20 * degree} {
-		set, all := evens(n)
+		set, all := newEvenSet(n)
 		for pivot := -1; pivot <= 2*n; pivot++ {
 			first, _ := slices.BinarySearch(all, pivot)
 			if got := slices.Collect(From(set, pivot)); !slices.Equal(got, all[first:]) {
@@ -41,9 +41,9 @@ func TestFill_sortsByRank(t *testing.T) {
 	if compared >= len(texts) {
 		t.Errorf("%d comparisons for %d texts of different ranks", compared, len(texts))
 	}
-	alike := []string{"abcdefgh3", "abcdefgh1", "abcdefgh2"}
-	Fill(&set, alike, Rank)
-	if got := slices.Collect(set.All()); !slices.Equal(got, slices.Sorted(slices.Values(append(texts, alike...)))) {
+	sameRank := []string{"abcdefgh3", "abcdefgh1", "abcdefgh2"}
+	Fill(&set, sameRank, Rank)
+	if got := slices.Collect(set.All()); !slices.Equal(got, slices.Sorted(slices.Values(append(texts, sameRank...)))) {
 		t.Errorf("the tree has %q", got)
 	}
 }

@@ -11,8 +11,8 @@ import (
 // maxFrame bounds one frame, so that a damaged length cannot exhaust memory: a group with four million members fits.
 const maxFrame = 64 << 20
 
-// Frames writes a stream of frames: a tag byte, a varint length, a record. After an error it writes nothing more.
-type Frames struct {
+// FrameWriter writes a stream of frames: a tag byte, a varint length, a record. After an error it writes nothing more.
+type FrameWriter struct {
 	out    *bufio.Writer
 	record Writer
 	length [binary.MaxVarintLen64]byte
@@ -20,14 +20,16 @@ type Frames struct {
 	err    error
 }
 
-// NewFrames begins a stream.
-func NewFrames(out io.Writer) *Frames { return &Frames{out: bufio.NewWriterSize(out, 256<<10)} }
+// NewFrameWriter begins a stream.
+func NewFrameWriter(out io.Writer) *FrameWriter {
+	return &FrameWriter{out: bufio.NewWriterSize(out, 256<<10)}
+}
 
 // Count counts the frames so far.
-func (f *Frames) Count() uint64 { return f.count }
+func (f *FrameWriter) Count() uint64 { return f.count }
 
 // Put writes one frame.
-func (f *Frames) Put(tag byte, encode func(*Writer)) {
+func (f *FrameWriter) Put(tag byte, encode func(*Writer)) {
 	if f.err != nil {
 		return
 	}
@@ -50,7 +52,7 @@ func (f *Frames) Put(tag byte, encode func(*Writer)) {
 }
 
 // Flush sends what is left, and returns what went wrong since the beginning.
-func (f *Frames) Flush() error {
+func (f *FrameWriter) Flush() error {
 	if f.err != nil {
 		return f.err
 	}

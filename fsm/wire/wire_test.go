@@ -47,9 +47,9 @@ func TestWriter_roundTrip(t *testing.T) {
 	if got := r.Blob(); string(got) != "\x00\xff" {
 		t.Errorf("Blob is %q", got)
 	}
-	var back [4]byte
-	if r.Fixed(back[:]); back != fixed {
-		t.Errorf("Fixed is %v", back)
+	var gotFixed [4]byte
+	if r.Fixed(gotFixed[:]); gotFixed != fixed {
+		t.Errorf("Fixed is %v", gotFixed)
 	}
 	if got := readTexts(r); !slices.Equal(got, []string{"a", "", "b"}) {
 		t.Errorf("Texts are %q", got)
@@ -63,16 +63,16 @@ func TestWriter_roundTrip(t *testing.T) {
 }
 
 // A record of an older release ends before the fields that were appended since: they read as zero.
-func TestReader_olderRecord(t *testing.T) {
+func TestReader_readsMissingFieldsAsZero(t *testing.T) {
 	w := wire.NewWriter(nil)
 	w.Uint(7)
 	r := wire.NewReader(string(w.Bytes()))
-	kept := [2]byte{8, 9}
+	fixed := [2]byte{8, 9}
 	if r.Uint() != 7 || r.Uint() != 0 || r.Int() != 0 || r.Bool() || r.Text() != "" || r.Count() != 0 ||
 		readTexts(r) != nil {
 		t.Error("a missing field is not zero")
 	}
-	if r.Fixed(kept[:]); kept != [2]byte{8, 9} {
+	if r.Fixed(fixed[:]); fixed != [2]byte{8, 9} {
 		t.Error("a missing fixed field was overwritten")
 	}
 	if err := r.Done(); err != nil {
@@ -80,7 +80,7 @@ func TestReader_olderRecord(t *testing.T) {
 	}
 }
 
-func TestReader_malformed(t *testing.T) {
+func TestReader_rejectsMalformedInput(t *testing.T) {
 	long := bytes.Repeat([]byte{0x80}, 10)
 	cases := map[string]struct {
 		input string
@@ -114,7 +114,7 @@ func TestReader_malformed(t *testing.T) {
 	}
 }
 
-func writeTexts(w *wire.Writer, texts []string) { wire.Texts(wire.Into(w), &texts) }
+func writeTexts(w *wire.Writer, texts []string) { wire.Texts(wire.ForWriter(w), &texts) }
 
 func readTexts(r *wire.Reader) []string {
 	texts := wire.Read(r, wire.Texts[string])
@@ -129,7 +129,7 @@ func pointFields(f wire.Fields, p *point) {
 }
 
 func pointsFields(f wire.Fields, points *[]point) { wire.List(f, points, pointFields) }
-func writePoints(w *wire.Writer, points []point)  { pointsFields(wire.Into(w), &points) }
+func writePoints(w *wire.Writer, points []point)  { pointsFields(wire.ForWriter(w), &points) }
 func readPoints(r *wire.Reader) []point           { return *wire.Read(r, pointsFields) }
 
 func TestList(t *testing.T) {
@@ -137,7 +137,7 @@ func TestList(t *testing.T) {
 	w := wire.NewWriter(nil)
 	writePoints(w, points)
 	writePoints(w, nil)
-	wire.List(wire.Into(w), &points, func(f wire.Fields, p *point) { wire.Uint(f, &p.x) }) // as an older release wrote them
+	wire.List(wire.ForWriter(w), &points, func(f wire.Fields, p *point) { wire.Uint(f, &p.x) }) // as an older release wrote them
 	r := wire.NewReader(string(w.Bytes()))
 	if got := readPoints(r); !slices.Equal(got, points) {
 		t.Errorf("list %v", got)
@@ -164,9 +164,9 @@ func FuzzWire(f *testing.F) {
 		if first == nil {
 			return
 		}
-		again, _ := replay(plan, wire.NewReader(string(w.Bytes())))
-		if !slices.Equal(first, again) {
-			t.Errorf("read %q, after writing it back %q", first, again)
+		second, _ := replay(plan, wire.NewReader(string(w.Bytes())))
+		if !slices.Equal(first, second) {
+			t.Errorf("read %q, after writing it back %q", first, second)
 		}
 	})
 }
@@ -204,7 +204,7 @@ func replay(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
 }
 
 // A record needs the newest level of which it has something, also where that stands in a list or part of it.
-func TestWriter_level(t *testing.T) {
+func TestWriter_tracksRequiredLevel(t *testing.T) {
 	record := func(second, third uint64) func(wire.Fields) {
 		return func(f wire.Fields) {
 			f.Later(wire.SecondLevel, func(f wire.Fields) {
@@ -217,11 +217,11 @@ func TestWriter_level(t *testing.T) {
 		fields := record(c.second, c.third)
 		for name, write := range map[string]func(wire.Fields){
 			"alone":   fields,
-			"in part": func(f wire.Fields) { f.Part(fields) },
+			"in part": func(f wire.Fields) { f.Nested(fields) },
 			"in list": func(f wire.Fields) { wire.List(f, &[]bool{true}, func(f wire.Fields, _ *bool) { fields(f) }) },
 		} {
 			w := wire.NewWriter(nil)
-			if write(wire.Into(w)); w.Level() != c.level {
+			if write(wire.ForWriter(w)); w.Level() != c.level {
 				t.Errorf("%s, fields %d and %d: level is %d, want %d", name, c.second, c.third, w.Level(), c.level)
 			}
 			if w.Reset(); w.Level() != 0 {

@@ -18,15 +18,15 @@ import (
 type Limiter struct {
 	*buckets
 	pause     time.Duration // before a refusal is answered
-	held      atomic.Int64  // refusals that wait for it
+	delayed   atomic.Int64  // refusals that wait for it
 	limited   prometheus.Counter
 	throttled *prometheus.CounterVec
 }
 
 const (
-	burstTime = 2 * time.Second
-	pauseTime = time.Second
-	maxHeld   = 10_000 // refusals; further ones are answered at once
+	burstTime  = 2 * time.Second
+	pauseTime  = time.Second
+	maxDelayed = 10_000 // refusals; further ones are answered at once
 )
 
 // New makes a limiter and registers its metrics.
@@ -56,14 +56,14 @@ func (l *Limiter) Admit(ctx context.Context, organization string, rate int) (wai
 		return 0
 	}
 	l.limited.Inc()
-	l.hold(ctx)
+	l.delayRejection(ctx)
 	return wait
 }
 
-// hold waits before a refusal, for as long as the client does.
-func (l *Limiter) hold(ctx context.Context) {
-	defer l.held.Add(-1)
-	if l.held.Add(1) > maxHeld {
+// delayRejection waits before a refusal, for as long as the client does.
+func (l *Limiter) delayRejection(ctx context.Context) {
+	defer l.delayed.Add(-1)
+	if l.delayed.Add(1) > maxDelayed {
 		return
 	}
 	timer := time.NewTimer(l.pause)

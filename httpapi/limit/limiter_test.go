@@ -11,37 +11,37 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// hand is a clock that is moved by hand.
-type hand struct{ at atomic.Int64 }
+// fakeClock is a clock that is moved by hand.
+type fakeClock struct{ offset atomic.Int64 }
 
-func (h *hand) now() time.Time       { return time.Unix(1_800_000_000, h.at.Load()) }
-func (h *hand) pass(d time.Duration) { h.at.Add(int64(d)) }
+func (h *fakeClock) now() time.Time          { return time.Unix(1_800_000_000, h.offset.Load()) }
+func (h *fakeClock) advance(d time.Duration) { h.offset.Add(int64(d)) }
 
-func newTestLimiter() (*Limiter, *hand) {
-	h := new(hand)
+func newTestLimiter() (*Limiter, *fakeClock) {
+	h := new(fakeClock)
 	l := New(h.now, prometheus.NewRegistry())
 	l.pause = 0
 	return l, h
 }
 
-// admitted counts how many of n requests are let in.
-func admitted(l *Limiter, org string, rate, n int) int {
-	in := 0
+// countAdmitted counts how many of n requests are let in.
+func countAdmitted(l *Limiter, org string, rate, n int) int {
+	allowed := 0
 	for range n {
 		if l.Admit(context.Background(), org, rate) == 0 {
-			in++
+			allowed++
 		}
 	}
-	return in
+	return allowed
 }
 
 func TestLimiter_rateAndBurst(t *testing.T) {
 	l, clock := newTestLimiter()
 	steps := []struct {
-		pass time.Duration
-		rate int
-		send int
-		want int
+		elapsed time.Duration
+		rate    int
+		send    int
+		want    int
 	}{
 		{0, 100, 1000, 200},                      // a burst
 		{0, 100, 1000, 0},                        // and then nothing
@@ -62,29 +62,29 @@ func TestLimiter_rateAndBurst(t *testing.T) {
 		{365 * 24 * time.Hour, 100, 10_000, 200}, //
 	}
 	for i, s := range steps {
-		clock.pass(s.pass)
-		if got := admitted(l, "acme", s.rate, s.send); got != s.want {
+		clock.advance(s.elapsed)
+		if got := countAdmitted(l, "acme", s.rate, s.send); got != s.want {
 			t.Errorf("step %d: %d of %d let in, want %d", i, got, s.send, s.want)
 		}
 	}
 }
 
-func TestLimiter_organizationsShareNothing(t *testing.T) {
+func TestLimiter_isolatesOrganizations(t *testing.T) {
 	l, _ := newTestLimiter()
-	admitted(l, "noisy", 10, 10_000)
-	if got := admitted(l, "quiet", 10, 20); got != 20 {
+	countAdmitted(l, "noisy", 10, 10_000)
+	if got := countAdmitted(l, "quiet", 10, 20); got != 20 {
 		t.Errorf("%d of 20 let in beside a noisy neighbour", got)
 	}
 }
 
-func TestLimiter_saysWhenToComeBack(t *testing.T) {
+func TestLimiter_returnsSufficientWaitTime(t *testing.T) {
 	l, clock := newTestLimiter()
-	admitted(l, "acme", 2, 4)
+	countAdmitted(l, "acme", 2, 4)
 	wait := l.Admit(context.Background(), "acme", 2)
 	if wait <= 0 || wait > time.Second {
 		t.Fatalf("refused for %v", wait)
 	}
-	clock.pass(wait)
+	clock.advance(wait)
 	if again := l.Admit(context.Background(), "acme", 2); again != 0 {
 		t.Errorf("refused for %v after waiting as told", again)
 	}
@@ -94,59 +94,59 @@ func TestLimiter_tableIsBounded(t *testing.T) {
 	l, clock := newTestLimiter()
 	for i := range 200_000 {
 		if i%1000 == 0 {
-			clock.pass(time.Second)
+			clock.advance(time.Second)
 		}
 		_ = l.Admit(context.Background(), fmt.Sprint("org-", i), 100)
 	}
-	if n := len(l.paid); n > 3*sweepMin {
+	if n := len(l.fullAt); n > 3*sweepMin {
 		t.Errorf("%d organizations in the table, when 1,000 are busy", n)
 	}
-	var none *Limiter
-	if none.Admit(context.Background(), "acme", 1) != 0 {
+	var nilLimiter *Limiter
+	if nilLimiter.Admit(context.Background(), "acme", 1) != 0 {
 		t.Error("no limiter refuses")
 	}
 }
 
 // Who comes back at once is held, but not for longer than it waits, and not without bound.
-func TestLimiter_holdsRefusals(t *testing.T) {
+func TestLimiter_delaysRejections(t *testing.T) {
 	l, _ := newTestLimiter()
 	l.pause = time.Hour
-	admitted(l, "acme", 1, 2)
+	countAdmitted(l, "acme", 1, 2)
 	ctx, cancel := context.WithCancel(t.Context())
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for range 100 {
-		wait.Go(func() {
+		wg.Go(func() {
 			if l.Admit(ctx, "acme", 1) == 0 {
 				t.Error("let in over the limit")
 			}
 		})
 	}
-	for deadline := time.Now().Add(10 * time.Second); l.held.Load() < 100; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(10 * time.Second); l.delayed.Load() < 100; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d of 100 refusals are held", l.held.Load())
+			t.Fatalf("%d of 100 refusals are held", l.delayed.Load())
 		}
 	}
 	cancel()
-	wait.Wait()
-	l.held.Add(maxHeld)
+	wg.Wait()
+	l.delayed.Add(maxDelayed)
 	if l.Admit(t.Context(), "acme", 1) == 0 { // does not wait
 		t.Error("let in over the limit")
 	}
-	if n := l.held.Load(); n != maxHeld {
-		t.Errorf("%d refusals are held at the end", n-maxHeld)
+	if n := l.delayed.Load(); n != maxDelayed {
+		t.Errorf("%d refusals are held at the end", n-maxDelayed)
 	}
 }
 
-func TestLimiter_manyAtOnce(t *testing.T) {
+func TestLimiter_enforcesLimitUnderConcurrency(t *testing.T) {
 	l, _ := newTestLimiter()
-	var in atomic.Int64
-	var wait sync.WaitGroup
+	var allowed atomic.Int64
+	var wg sync.WaitGroup
 	for range 32 {
-		wait.Go(func() { in.Add(int64(admitted(l, "acme", 100, 1000))) })
+		wg.Go(func() { allowed.Add(int64(countAdmitted(l, "acme", 100, 1000))) })
 	}
-	wait.Wait()
-	if in.Load() != 200 {
-		t.Errorf("%d let in by a clock that stands still, want 200", in.Load())
+	wg.Wait()
+	if allowed.Load() != 200 {
+		t.Errorf("%d let in by a clock that stands still, want 200", allowed.Load())
 	}
 }
 
@@ -159,33 +159,33 @@ func BenchmarkLimiter(b *testing.B) {
 }
 
 // What unknown people may do is bounded by where they come from; addresses of one IPv6 customer are one place.
-func TestLimiter_throttle(t *testing.T) {
+func TestLimiter_throttlesByNetwork(t *testing.T) {
 	l, clock := newTestLimiter()
-	crowd := func(address string) (in int) {
+	flood := func(address string) (allowed int) {
 		for range 2 * Start.burst {
 			if l.Charge(address, Start) == 0 {
-				in++
+				allowed++
 			}
 		}
-		return in
+		return allowed
 	}
-	if in := crowd("192.0.2.1"); in != Start.burst {
-		t.Errorf("%d of a crowd let in, want %d", in, Start.burst)
+	if allowed := flood("192.0.2.1"); allowed != Start.burst {
+		t.Errorf("%d of a crowd let in, want %d", allowed, Start.burst)
 	}
-	if in := crowd("192.0.2.2"); in != Start.burst {
-		t.Errorf("%d let in from another address", in)
+	if allowed := flood("192.0.2.2"); allowed != Start.burst {
+		t.Errorf("%d let in from another address", allowed)
 	}
-	crowd("2001:db8::1")
+	flood("2001:db8::1")
 	if l.Charge("2001:db8::2", Start) == 0 {
 		t.Error("one customer is two places")
 	}
 	for network := range siteShare {
-		crowd(fmt.Sprintf("2001:db8:0:%x::1", network+1))
+		flood(fmt.Sprintf("2001:db8:0:%x::1", network+1))
 	}
 	if l.Charge("2001:db8:0:ffff::1", Start) == 0 {
 		t.Error("one site has as many places as it likes")
 	}
-	if l.Spent("2001:db8:0:ffff::1", Start) <= 0 {
+	if l.Peek("2001:db8:0:ffff::1", Start) <= 0 {
 		t.Error("a site that has spent all is told otherwise")
 	}
 	if l.Charge("2001:db8:1::1", Start) != 0 {
@@ -194,7 +194,7 @@ func TestLimiter_throttle(t *testing.T) {
 	if l.Charge("192.0.2.1", Failure) != 0 {
 		t.Error("one throttle pays for another")
 	}
-	clock.pass(Start.price)
+	clock.advance(Start.interval)
 	if l.Charge("192.0.2.1", Start) != 0 {
 		t.Error("refused after a pause")
 	}

@@ -7,9 +7,9 @@ import (
 
 // Throttle bounds what may come from one network: price for each, after a burst of so many.
 type Throttle struct {
-	name  string
-	price time.Duration
-	burst int
+	name     string
+	interval time.Duration
+	burst    int
 }
 
 // The throttles. A whole office may sit behind one address, so they let a crowd in and stop only what no crowd does; guessing
@@ -51,16 +51,16 @@ func Networks(ip string) (network, site string) {
 // siteShare is how many networks' share a whole site gets.
 const siteShare = 16
 
-// charges pays, or asks about, a throttle for the networks that a request comes from.
-func (l *Limiter) charges(ip string, t *Throttle, pay func(key string, price, burst time.Duration) time.Duration) time.Duration {
+// applyThrottle pays, or asks about, a throttle for the networks that a request comes from.
+func (l *Limiter) applyThrottle(ip string, t *Throttle, check func(key string, cost, burst time.Duration) time.Duration) time.Duration {
 	network, site := Networks(ip)
 	if network == "" {
 		return 0
 	}
-	burst := t.price * time.Duration(t.burst)
-	wait := pay(t.name+" "+network, t.price, burst)
+	burst := t.interval * time.Duration(t.burst)
+	wait := check(t.name+" "+network, t.interval, burst)
 	if site != "" && wait <= 0 {
-		wait = pay(t.name+" "+site, t.price/siteShare, burst)
+		wait = check(t.name+" "+site, t.interval/siteShare, burst)
 	}
 	return wait
 }
@@ -70,27 +70,27 @@ func (l *Limiter) Charge(ip string, t *Throttle) time.Duration {
 	if l == nil {
 		return 0
 	}
-	wait := l.charges(ip, t, l.take)
+	wait := l.applyThrottle(ip, t, l.take)
 	if wait > 0 {
 		l.throttled.WithLabelValues(t.name).Inc()
 	}
 	return wait
 }
 
-// Spent tells how long the request's place has to wait for something that is charged only when it turns out to be due.
-func (l *Limiter) Spent(ip string, t *Throttle) time.Duration {
+// Peek tells how long the request's place has to wait for something that is charged only when it turns out to be due.
+func (l *Limiter) Peek(ip string, t *Throttle) time.Duration {
 	if l == nil {
 		return 0
 	}
-	return l.charges(ip, t, l.wait)
+	return l.applyThrottle(ip, t, l.peek)
 }
 
-// Spare counts one more of what an organization lets the region ask of others, or says how long it has to wait.
-func (l *Limiter) Spare(organization string) time.Duration {
+// ChargeOutgoing counts one more of what an organization lets the region ask of others, or says how long it has to wait.
+func (l *Limiter) ChargeOutgoing(organization string) time.Duration {
 	if l == nil {
 		return 0
 	}
-	wait := l.take(Outgoing.name+" "+organization, Outgoing.price, Outgoing.price*time.Duration(Outgoing.burst))
+	wait := l.take(Outgoing.name+" "+organization, Outgoing.interval, Outgoing.interval*time.Duration(Outgoing.burst))
 	if wait > 0 {
 		l.throttled.WithLabelValues(Outgoing.name).Inc()
 	}

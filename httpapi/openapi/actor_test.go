@@ -9,20 +9,20 @@ import (
 	"github.com/gin-gonic/gin"
 )
 
-func TestActor(t *testing.T) {
+func TestMustCaller_returnsStoredCaller(t *testing.T) {
 	c, _ := gin.CreateTestContext(httptest.NewRecorder())
 	SetCaller(c, api.Caller{Actor: "somebody", Authority: api.Owner})
-	if got := CallerOf(c); got.Actor != "somebody" || got.Authority != api.Owner {
+	if got := MustCaller(c); got.Actor != "somebody" || got.Authority != api.Owner {
 		t.Errorf("acts as %+v", got)
 	}
 }
 
-func TestActor_nobody(t *testing.T) {
+func TestMustCaller_panicsWithoutCaller(t *testing.T) {
 	c, _ := gin.CreateTestContext(httptest.NewRecorder())
 	defer func() {
 		if recover() == nil {
 			t.Error("a request that nobody was let in for has an actor")
 		}
 	}()
-	CallerOf(c)
+	MustCaller(c)
 }

@@ -29,18 +29,18 @@ func ReadBody(c *gin.Context, s *Schema, v any) error {
 	return s.Decode(text, v)
 }
 
-// nothing is the only JSON value that a request without a body may have: some clients send it with every POST.
-var nothing = &Schema{Type: Types{"object"}}
+// schemaEmptyObject is the only JSON value that a request without a body may have: some clients send it with every POST.
+var schemaEmptyObject = &Schema{Type: Types{"object"}}
 
-// Bodyless makes a handler of one that reads no body. What somebody sent and we would not read is refused: it was meant to
+// RejectBody makes a handler of one that reads no body. What somebody sent and we would not read is refused: it was meant to
 // say something.
-func Bodyless(run Handler) Handler {
+func RejectBody(run Handler) Handler {
 	return func(c *gin.Context) error {
 		text, err := io.ReadAll(c.Request.Body)
 		if err != nil {
 			return bodyError(err)
 		}
-		if len(bytes.TrimSpace(text)) > 0 && nothing.Decode(text, &struct{}{}) != nil {
+		if len(bytes.TrimSpace(text)) > 0 && schemaEmptyObject.Decode(text, &struct{}{}) != nil {
 			return directory.Errorf(directory.KindInvalid, "", "no body is expected here; send none")
 		}
 		return run(c)

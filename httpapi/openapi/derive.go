@@ -13,27 +13,27 @@ import (
 	"domicile/text"
 )
 
-// BodyOf returns the schema of a request that is read into a T: what package api says in its tags.
-func BodyOf[T any]() *Schema { return schemaOf(reflect.TypeFor[T](), false) }
+// RequestSchema returns the schema of a request that is read into a T: what package api says in its tags.
+func RequestSchema[T any]() *Schema { return deriveSchema(reflect.TypeFor[T](), false) }
 
-// AnswerOf returns the schema of an answer that is a T.
-func AnswerOf[T any]() *Schema { return schemaOf(reflect.TypeFor[T](), true) }
+// ResponseSchema returns the schema of an answer that is a T.
+func ResponseSchema[T any]() *Schema { return deriveSchema(reflect.TypeFor[T](), true) }
 
 var (
 	timeType = reflect.TypeFor[time.Time]()
 	rawType  = reflect.TypeFor[json.RawMessage]()
 )
 
-// schemaOf derives the schema of a type. A struct with a name is a component of that name.
-func schemaOf(t reflect.Type, answer bool) *Schema {
-	if change, ok := reflect.Zero(t).Interface().(interface{ Whole() any }); ok {
-		s := schemaOf(reflect.TypeOf(change.Whole()), answer)
+// deriveSchema derives the schema of a type. A struct with a name is a component of that name.
+func deriveSchema(t reflect.Type, isResponse bool) *Schema {
+	if patch, ok := reflect.Zero(t).Interface().(interface{ ZeroValue() any }); ok {
+		s := deriveSchema(reflect.TypeOf(patch.ZeroValue()), isResponse)
 		s.Required = nil
 		return s
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
-		return schemaOf(t.Elem(), answer)
+		return deriveSchema(t.Elem(), isResponse)
 	case reflect.Map:
 		return &Schema{Type: Types{"object"}, Open: true}
 	case reflect.String:
@@ -46,39 +46,39 @@ func schemaOf(t reflect.Type, answer bool) *Schema {
 		if t == rawType {
 			return &Schema{}
 		}
-		return &Schema{Type: Types{"array"}, Items: schemaOf(t.Elem(), answer)}
+		return &Schema{Type: Types{"array"}, Items: deriveSchema(t.Elem(), isResponse)}
 	case reflect.Interface:
 		return &Schema{}
 	case reflect.Struct:
 		if t == timeType {
 			return &Schema{Type: Types{"string"}, Format: "date-time"}
 		}
-		return objectOf(t, answer)
+		return deriveObjectSchema(t, isResponse)
 	default:
 		panic(fmt.Sprintf("openapi: no schema for a %s", t))
 	}
 }
 
-func objectOf(t reflect.Type, answer bool) *Schema {
+func deriveObjectSchema(t reflect.Type, isResponse bool) *Schema {
 	s := &Schema{Name: t.Name(), Type: Types{"object"}, Properties: make(map[string]*Schema)}
 	partial := false // a request may leave any member out, and the schema is that of answers, too
-	if about, ok := t.FieldByName("_"); ok {
-		s.Description = about.Tag.Get("doc")
-		partial = about.Tag.Get("is") == "partial"
-		s.Open = about.Tag.Get("is") == "open"
+	if marker, ok := t.FieldByName("_"); ok {
+		s.Description = marker.Tag.Get("doc")
+		partial = marker.Tag.Get("is") == "partial"
+		s.Open = marker.Tag.Get("is") == "open"
 	}
 	for _, field := range api.FieldsOf(t, nil) {
-		s.Properties[field.Path] = propertyOf(&field, answer)
-		if !partial && answer && !field.Optional || !answer && field.Is("required") {
+		s.Properties[field.Path] = deriveFieldSchema(&field, isResponse)
+		if !partial && isResponse && !field.Optional || !isResponse && field.HasRule("required") {
 			s.Required = append(s.Required, field.Path)
 		}
 	}
 	return s
 }
 
-// propertyOf derives the schema of a field: what its tags do not say of a list they say of its items.
-func propertyOf(field *api.Field, answer bool) *Schema {
-	s := schemaOf(field.Type, answer)
+// deriveFieldSchema derives the schema of a field: what its tags do not say of a list they say of its items.
+func deriveFieldSchema(field *api.Field, isResponse bool) *Schema {
+	s := deriveSchema(field.Type, isResponse)
 	s.Description = cmp.Or(field.Tag.Get("doc"), s.Description)
 	if field.Type.Kind() == reflect.Pointer && len(s.Type) > 0 {
 		s.nullable = s.Type[0] == "string"
@@ -86,46 +86,46 @@ func propertyOf(field *api.Field, answer bool) *Schema {
 			s.Type = append(s.Type, "null")
 		}
 	}
-	each := s
+	item := s
 	if s.Items != nil {
-		each = s.Items
+		item = s.Items
 	}
-	for word, value := range field.Rules {
-		switch word {
+	for rule, value := range field.Rules {
+		switch rule {
 		case "readonly":
 			s.ReadOnly = true
 		case "writeonly":
 			s.WriteOnly = true
 		case "format":
-			each.Format = value
+			item.Format = value
 		case "enum":
-			each.Enum = strings.Split(value, "|")
+			item.Enum = strings.Split(value, "|")
 		case "items":
-			s.MaxItems = number(value)
+			s.MaxItems = mustAtoi(value)
 		case "length":
-			each.MaxLength = number(value)
+			item.MaxLength = mustAtoi(value)
 		case "min":
-			each.Minimum = number(value)
+			item.Minimum = mustAtoi(value)
 		case "max":
-			each.Maximum = number(value)
+			item.Maximum = mustAtoi(value)
 		case "text":
 			if _, ok := text.KindOf(value); !ok {
 				panic("openapi: no kind of text " + value)
 			}
-			each.Text = value
+			item.Text = value
 		case "seconds":
 			s.seconds = true
 		case "required": // for the object around it
 		case "default":
-			s.Default = number(value)
+			s.Default = mustAtoi(value)
 		default:
-			panic("openapi: no rule " + word)
+			panic("openapi: no rule " + rule)
 		}
 	}
 	return s
 }
 
-func number(digits string) int {
+func mustAtoi(digits string) int {
 	n, err := strconv.Atoi(digits)
 	if err != nil {
 		panic(err)

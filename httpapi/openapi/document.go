@@ -23,7 +23,7 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 	paths := make(map[string]map[string]any)
 	tags := make(map[string]bool)
 	components := make(map[string]*Schema)
-	schemaProblem.collect(components)
+	schemaProblem.collectComponents(components)
 	ids := make(map[string]bool)
 	for _, r := range routes {
 		if ids[r.ID] {
@@ -35,8 +35,8 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 			paths[path] = make(map[string]any)
 		}
 		paths[path][strings.ToLower(r.Method)] = r.describe(parameters)
-		r.Request.collect(components)
-		r.Response.collect(components)
+		r.Request.collectComponents(components)
+		r.Response.collectComponents(components)
 	}
 	definitions := make(object, len(components))
 	for name, s := range components {
@@ -52,7 +52,7 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 				"and backups. Errors are problem details (RFC 9457).",
 		},
 		"servers": []object{{"url": region.URL, "description": region.Name}},
-		"tags":    named(slices.Sorted(maps.Keys(tags))),
+		"tags":    tagObjects(slices.Sorted(maps.Keys(tags))),
 		"paths":   paths,
 		"components": object{
 			"schemas": definitions,
@@ -74,8 +74,8 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 	})
 }
 
-// named makes an object with a name of each text.
-func named(names []string) []object {
+// tagObjects makes an object with a name of each text.
+func tagObjects(names []string) []object {
 	objects := make([]object, len(names))
 	for i, name := range names {
 		objects[i] = object{"name": name}
@@ -125,10 +125,10 @@ func (r *Route) describe(parameters []object) object {
 // security lists what lets a caller in: any one will do, and where there is none nobody is asked.
 func (r *Route) security() []object {
 	security := []object{}
-	if !r.Public() {
-		security = append(security, object{"operatorToken": []string{}}, object{"key": []string{r.Right}})
+	if !r.IsPublic() {
+		security = append(security, object{"operatorToken": []string{}}, object{"key": []string{r.Scope}})
 	}
-	if r.Least != 0 && api.Owner.May(r.Least) {
+	if r.MinAuthority != 0 && api.Owner.AtLeast(r.MinAuthority) {
 		security = append(security, object{"session": []string{}})
 	}
 	return security
@@ -137,21 +137,21 @@ func (r *Route) security() []object {
 func (r *Route) responses(hasParameters bool) object {
 	success := object{"description": http.StatusText(r.Status)}
 	if r.Response != nil {
-		success["content"] = object{cmp.Or(r.Media, "application/json"): object{"schema": r.Response}}
+		success["content"] = object{cmp.Or(r.MediaType, "application/json"): object{"schema": r.Response}}
 	}
-	if r.Made {
+	if r.Creates {
 		success["headers"] = object{"Location": object{
 			"description": "The path of what was made.", "schema": &Schema{Type: Types{"string"}},
 		}}
 	}
 	all := object{strconv.Itoa(r.Status): success}
-	if r.Once {
+	if r.HasETag {
 		success["headers"] = object{"ETag": object{
 			"description": "Stands for this answer: with it in If-None-Match, the answer is 304 while nothing changed.", "schema": &Schema{Type: Types{"string"}},
 		}}
 		all[strconv.Itoa(http.StatusNotModified)] = object{"description": http.StatusText(http.StatusNotModified)}
 	}
-	for _, status := range r.errors(hasParameters) {
+	for _, status := range r.errorStatuses(hasParameters) {
 		all[strconv.Itoa(status)] = object{
 			"description": http.StatusText(status),
 			"content":     object{"application/problem+json": object{"schema": schemaProblem}},
@@ -160,24 +160,24 @@ func (r *Route) responses(hasParameters bool) object {
 	return all
 }
 
-// errors lists the statuses that the operation of a route may refuse with.
-func (r *Route) errors(hasParameters bool) []int {
+// errorStatuses lists the statuses that the operation of a route may refuse with.
+func (r *Route) errorStatuses(hasParameters bool) []int {
 	statuses := map[int]bool{http.StatusBadRequest: true} // to a parameter that it does not know
-	for _, status := range r.Refusals {
+	for _, status := range r.ErrorStatuses {
 		statuses[status] = true
 	}
-	if !r.Public() {
+	if !r.IsPublic() {
 		statuses[http.StatusUnauthorized] = true
 		statuses[http.StatusServiceUnavailable] = true
 	}
-	if api.Owner.May(r.Least) && !r.Public() {
+	if api.Owner.AtLeast(r.MinAuthority) && !r.IsPublic() {
 		statuses[http.StatusForbidden] = true
 	}
 	if r.Request != nil {
 		statuses[http.StatusRequestEntityTooLarge] = true
 		statuses[http.StatusUnsupportedMediaType] = true
 	}
-	if r.TakesNothing() {
+	if r.IsWriteWithoutBody() {
 		statuses[http.StatusRequestEntityTooLarge] = true
 	}
 	if hasParameters && len(r.Query) == 0 {

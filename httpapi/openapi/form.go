@@ -13,7 +13,7 @@ import (
 // of one name: "auto.roles.group". The last of several fields counts where one value is wanted,
 // so that a hidden field may say what a box means that is not ticked.
 func ReadForm[In any](form url.Values) (in In, err error) {
-	s := BodyOf[In]()
+	s := RequestSchema[In]()
 	text, err := json.Marshal(s.fromForm(form, ""))
 	if err != nil {
 		return in, err
@@ -21,41 +21,41 @@ func ReadForm[In any](form url.Values) (in In, err error) {
 	return in, s.Decode(text, &in)
 }
 
-func (s *Schema) fromForm(form url.Values, above string) map[string]any {
-	given := make(map[string]any)
+func (s *Schema) fromForm(form url.Values, prefix string) map[string]any {
+	fields := make(map[string]any)
 	for name, property := range s.Properties {
-		values := form[above+name]
+		values := form[prefix+name]
 		switch {
 		case len(property.Properties) > 0:
-			if object := property.fromForm(form, above+name+"."); len(object) > 0 {
-				given[name] = object
+			if object := property.fromForm(form, prefix+name+"."); len(object) > 0 {
+				fields[name] = object
 			}
 		case property.Items != nil && len(property.Items.Properties) > 0:
-			if rows := property.Items.rowsOf(form, above+name+"."); rows != nil {
-				given[name] = rows
+			if rows := property.Items.parseRows(form, prefix+name+"."); rows != nil {
+				fields[name] = rows
 			}
 		case len(values) == 0:
 		case property.Items != nil:
-			given[name] = linesOf(values)
+			fields[name] = uniqueLines(values)
 		default:
-			if value, ok := property.fromText(strings.TrimSpace(values[len(values)-1])); ok {
-				given[name] = value
+			if value, ok := property.parseFormValue(strings.TrimSpace(values[len(values)-1])); ok {
+				fields[name] = value
 			}
 		}
 	}
-	return given
+	return fields
 }
 
-// rowsOf reads a table. A row in which nothing is filled in that a row must have is left out; without any row there is no table.
-func (s *Schema) rowsOf(form url.Values, above string) (rows []map[string]any) {
+// parseRows reads a table. A row in which nothing is filled in that a row must have is left out; without any row there is no table.
+func (s *Schema) parseRows(form url.Values, prefix string) (rows []map[string]any) {
 	count := 0
 	for name := range s.Properties {
-		count = max(count, len(form[above+name]))
+		count = max(count, len(form[prefix+name]))
 	}
 	for i := range count {
 		row := make(url.Values)
 		for name := range s.Properties {
-			if column := form[above+name]; i < len(column) {
+			if column := form[prefix+name]; i < len(column) {
 				row.Set(name, column[i])
 			}
 		}
@@ -66,25 +66,25 @@ func (s *Schema) rowsOf(form url.Values, above string) (rows []map[string]any) {
 	return rows
 }
 
-// fromText returns the value that somebody typed or chose. An empty field says nothing, unless the value is a text.
-func (s *Schema) fromText(text string) (any, bool) {
-	isText := len(s.Type) > 0 && s.Type[0] == "string"
+// parseFormValue returns the value that somebody typed or chose. An empty field says nothing, unless the value is a text.
+func (s *Schema) parseFormValue(text string) (any, bool) {
+	isString := len(s.Type) > 0 && s.Type[0] == "string"
 	switch {
-	case text == "" && (!isText || s.Format != "" || len(s.Enum) > 0):
+	case text == "" && (!isString || s.Format != "" || len(s.Enum) > 0):
 		return nil, false
 	case s.Format == "date-time":
 		if day, err := time.Parse(time.DateOnly, text); err == nil { // a day counts to its end
 			return day.AddDate(0, 0, 1), true
 		}
 		return text, true
-	case !isText && json.Valid([]byte(text)):
+	case !isString && json.Valid([]byte(text)):
 		return json.RawMessage(text), true
 	default:
 		return text, true
 	}
 }
 
-func linesOf(values []string) []string {
+func uniqueLines(values []string) []string {
 	lines := []string{}
 	for _, value := range values {
 		for line := range strings.Lines(value) {

@@ -15,4 +15,4 @@ type StatusError struct {
 // Error implements error.
 func (e *StatusError) Error() string { return http.StatusText(e.Status) + ": " + e.Detail }
 
-var schemaProblem = AnswerOf[api.Problem]()
+var schemaProblem = ResponseSchema[api.Problem]()

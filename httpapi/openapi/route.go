@@ -13,12 +13,12 @@ import (
 // Route is an operation of the API as HTTP has it. The schema of the request is also what the body is checked against, so the document
 // cannot promise another shape than the one that is read.
 type Route struct {
-	api.Row
+	api.Spec
 	Query    []Parameter
 	Request  *Schema // nil: no body
 	Response *Schema // nil: no body
-	Once     bool    // answered with an ETag, and 304 to If-None-Match
-	sent     *Schema // what is read, from the query or the body; nil: nothing is
+	HasETag  bool    // answered with an ETag, and 304 to If-None-Match
+	input    *Schema // what is read, from the query or the body; nil: nothing is
 }
 
 // Handler answers one request, or returns why it does not: a *StatusError, a *directory.Error, or a fault of ours.
@@ -31,52 +31,52 @@ type Parameter struct {
 	Schema      *Schema
 }
 
-// Public reports whether no token or key is wanted.
-func (r *Route) Public() bool { return r.Right == "" }
+// IsPublic reports whether no token or key is wanted.
+func (r *Route) IsPublic() bool { return r.Scope == "" }
 
-// TakesNothing reports whether a route changes something and reads no body for it.
-func (r *Route) TakesNothing() bool { return r.Request == nil && r.Method != http.MethodGet }
+// IsWriteWithoutBody reports whether a route changes something and reads no body for it.
+func (r *Route) IsWriteWithoutBody() bool { return r.Request == nil && r.Method != http.MethodGet }
 
-// downloads are what answers of any length are, by their media.
-var downloads = map[string]*Schema{
-	"application/octet-stream": {Type: Types{"string"}, Format: "binary"}, "text/csv": {Type: Types{"string"}}, "application/x-ndjson": AnswerOf[api.Event](),
-	"application/jsonl": AnswerOf[api.Envelope](), "text/plain": {Type: Types{"string"}},
+// downloadSchemas are what answers of any length are, by their media.
+var downloadSchemas = map[string]*Schema{
+	"application/octet-stream": {Type: Types{"string"}, Format: "binary"}, "text/csv": {Type: Types{"string"}}, "application/x-ndjson": ResponseSchema[api.Event](),
+	"application/jsonl": ResponseSchema[api.Envelope](), "text/plain": {Type: Types{"string"}},
 }
 
-// aboutSheets is what there is to know of each file for spreadsheets.
-const aboutSheets = "All rows that the query finds, however many; paging is passed over. CSV as of RFC 4180 in UTF-8, with the names of the JSON in its" +
+// csvDescription is what there is to know of each file for spreadsheets.
+const csvDescription = "All rows that the query finds, however many; paging is passed over. CSV as of RFC 4180 in UTF-8, with the names of the JSON in its" +
 	" first line and times in UTC. A text that a spreadsheet would take for a formula, or for another number, has a ' in front, and so has one" +
 	" that begins with a ': take the first ' away to have each text as it was. A connection that ends early is a failed file."
 
-// Of makes the route of an operation: its types say what the query, the body and the answer look like.
-func Of(operation api.Row) *Route {
-	r := &Route{Row: operation}
+// NewRoute makes the route of an operation: its types say what the query, the body and the answer look like.
+func NewRoute(operation api.Spec) *Route {
+	r := &Route{Spec: operation}
 	none, download := reflect.TypeFor[api.None](), reflect.TypeFor[api.Download]()
 	switch {
 	case r.In == none:
 	case r.FromQuery || r.Method == http.MethodGet || r.Method == http.MethodDelete:
-		r.sent, r.Query = objectOf(r.In, false), queryOf(r.In)
+		r.input, r.Query = deriveObjectSchema(r.In, false), queryParameters(r.In)
 	default:
-		r.Request = schemaOf(r.In, false)
-		r.sent = r.Request
+		r.Request = deriveSchema(r.In, false)
+		r.input = r.Request
 	}
 	success := http.StatusOK
 	switch {
 	case r.Out == none:
 		success = http.StatusNoContent
 	case r.ID == api.Do.CreateBackup.ID:
-		r.Response = AnswerOf[api.BackupProgress]()
+		r.Response = ResponseSchema[api.BackupProgress]()
 	case r.Out == download:
-		r.Response = downloads[r.Media]
+		r.Response = downloadSchemas[r.MediaType]
 	default:
-		r.Response, r.Once = schemaOf(r.Out, true), r.Method == http.MethodGet && !r.Public()
+		r.Response, r.HasETag = deriveSchema(r.Out, true), r.Method == http.MethodGet && !r.IsPublic()
 	}
-	if r.Made {
+	if r.Creates {
 		success = http.StatusCreated
 	}
 	r.Status = cmp.Or(r.Status, success)
-	if r.Media == "text/csv" {
-		r.Description = aboutSheets
+	if r.MediaType == "text/csv" {
+		r.Description = csvDescription
 	}
 	return r
 }

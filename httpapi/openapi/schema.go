@@ -63,17 +63,17 @@ func (s *Schema) MarshalJSON() ([]byte, error) {
 	return json.Marshal((*plainSchema)(s))
 }
 
-// collect adds the components that s uses.
-func (s *Schema) collect(components map[string]*Schema) {
+// collectComponents adds the components that s uses.
+func (s *Schema) collectComponents(components map[string]*Schema) {
 	if s == nil {
 		return
 	}
 	if s.Name != "" {
 		components[s.Name] = s
 	}
-	s.Items.collect(components)
+	s.Items.collectComponents(components)
 	for _, property := range s.Properties {
-		property.collect(components)
+		property.collectComponents(components)
 	}
 }
 
@@ -84,117 +84,117 @@ func (s *Schema) Decode(body []byte, v any) error {
 	if !utf8.Valid(body) { // encoding/json would mend it, to a text that nobody sent
 		return directory.Errorf(directory.KindInvalid, "", "the body must be UTF-8")
 	}
-	c := check{dec: json.NewDecoder(bytes.NewReader(body)), body: body}
+	c := validator{dec: json.NewDecoder(bytes.NewReader(body)), body: body}
 	c.dec.UseNumber()
-	if err := c.value(s, ""); err != nil {
+	if err := c.validateValue(s, ""); err != nil {
 		return err
 	}
 	if _, err := c.dec.Token(); !errors.Is(err, io.EOF) {
 		return directory.Errorf(directory.KindInvalid, "", "something follows the JSON value")
 	}
-	if len(c.faults) > 0 {
-		return directory.Together(c.faults...)
+	if len(c.errs) > 0 {
+		return directory.JoinErrors(c.errs...)
 	}
-	if err := json.Unmarshal(append(c.mended, body[c.copied:]...), v); err != nil {
+	if err := json.Unmarshal(append(c.normalized, body[c.copied:]...), v); err != nil {
 		// The schema let through what the type refuses, such as a number out of range.
 		return &directory.Error{Kind: directory.KindInvalid, Detail: "the body holds a value that is not allowed", Err: err}
 	}
 	return nil
 }
 
-// schemaAnything is any JSON value.
-var schemaAnything = &Schema{}
+// schemaAny is any JSON value.
+var schemaAny = &Schema{}
 
-// maxFaults is how many faults of one text are told.
-const maxFaults = 20
+// maxErrors is how many faults of one text are told.
+const maxErrors = 20
 
-// check goes through one JSON text and notes what is wrong with it. Its errors are about what is no JSON: nothing behind that can be read.
-type check struct {
-	dec    *json.Decoder
-	faults []error
+// validator goes through one JSON text and notes what is wrong with it. Its errors are about what is no JSON: nothing behind that can be read.
+type validator struct {
+	dec  *json.Decoder
+	errs []error
 
-	body   []byte
-	mended []byte // the body up to copied, with what its texts mean
-	copied int64
+	body       []byte
+	normalized []byte // the body up to copied, with what its texts mean
+	copied     int64
 }
 
-// fault notes what is wrong with a member.
-func (c *check) fault(field, format string, args ...any) {
-	if len(c.faults) < maxFaults {
-		c.faults = append(c.faults, directory.Errorf(directory.KindInvalid, field, format, args...))
+// addError notes what is wrong with a member.
+func (c *validator) addError(field, format string, args ...any) {
+	if len(c.errs) < maxErrors {
+		c.errs = append(c.errs, directory.Errorf(directory.KindInvalid, field, format, args...))
 	}
 }
 
-func (c *check) token() (json.Token, error) {
+func (c *validator) nextToken() (json.Token, error) {
 	token, err := c.dec.Token()
 	if err != nil {
-		return nil, c.broken()
+		return nil, c.syntaxError()
 	}
 	return token, nil
 }
 
-func (c *check) broken() error {
+func (c *validator) syntaxError() error {
 	return directory.Errorf(directory.KindInvalid, "", "the body is not valid JSON at byte %d", c.dec.InputOffset())
 }
 
-// value reads one value. What may be anything is not looked into.
-func (c *check) value(s *Schema, field string) error {
+// validateValue reads one value. What may be anything is not looked into.
+func (c *validator) validateValue(s *Schema, field string) error {
 	if len(s.Type) == 0 {
 		var value json.RawMessage
 		if err := c.dec.Decode(&value); err != nil {
-			return c.broken()
+			return c.syntaxError()
 		}
 		return nil
 	}
 	before := c.dec.InputOffset()
-	token, err := c.token()
+	token, err := c.nextToken()
 	if err != nil {
 		return err
 	}
-	if typed, isText := token.(string); isText && s.seconds {
-		life, err := text.Duration(typed)
+	if input, isString := token.(string); isString && s.seconds {
+		duration, err := text.ParseDuration(input)
 		if err != nil {
-			c.fault(field, "%v", err)
+			c.addError(field, "%v", err)
 			return nil
 		}
-		token = json.Number(strconv.FormatInt(int64(life/time.Second), 10))
-		c.mend(before, token)
+		token = json.Number(strconv.FormatInt(int64(duration/time.Second), 10))
+		c.replaceValue(before, token)
 	}
-	if kind := kindOf(token); !slices.Contains(s.Type, kind) && !(kind == "integer" && slices.Contains(s.Type, "number")) {
-		c.fault(field, "%s must be %s, not %s", orBody(field), strings.Join(s.Type, " or "), kind)
-		return c.pass(token)
+	if kind := jsonType(token); !slices.Contains(s.Type, kind) && !(kind == "integer" && slices.Contains(s.Type, "number")) {
+		c.addError(field, "%s must be %s, not %s", fieldOrBody(field), strings.Join(s.Type, " or "), kind)
+		return c.skipValue(token)
 	}
 	switch token := token.(type) {
 	case json.Delim:
 		if token == '{' {
-			return c.object(s, field)
+			return c.validateObject(s, field)
 		}
-		if s.Items.holdsSeveral() {
-			return c.list(s, field)
+		if s.Items.allowsMultiple() {
+			return c.validateStringList(s, field)
 		}
-		return c.array(s, field)
+		return c.validateArray(s, field)
 	case string:
-		if meant := c.texts(s, token, field, false); len(meant) == 1 && meant[0] != token {
-			c.mend(before, meant[0])
+		if normalized := c.validateString(s, token, field, false); len(normalized) == 1 && normalized[0] != token {
+			c.replaceValue(before, normalized[0])
 		}
 	case json.Number:
 		number, err := token.Float64()
 		if s.Maximum > s.Minimum && (err != nil || number < float64(s.Minimum) || number > float64(s.Maximum)) {
-			c.fault(field, "%s must be %d to %d", orBody(field), s.Minimum, s.Maximum)
+			c.addError(field, "%s must be %d to %d", fieldOrBody(field), s.Minimum, s.Maximum)
 		}
 	}
 	return nil
 }
 
-// mend puts another value in place of the one that was read last, and that begins after an offset.
-func (c *check) mend(after int64, value any) {
-	begins := after + int64(bytes.IndexAny(c.body[after:], `"[`)) // behind a comma or colon, and spaces
-	c.mended = append(append(c.mended, c.body[c.copied:begins]...), marshal(value)...)
+// replaceValue puts another value in place of the one that was read last, and that begins after an offset.
+func (c *validator) replaceValue(after int64, value any) {
+	start := after + int64(bytes.IndexAny(c.body[after:], `"[`)) // behind a comma or colon, and spaces
+	c.normalized = append(append(c.normalized, c.body[c.copied:start]...), mustMarshal(value)...)
 	c.copied = c.dec.InputOffset()
 }
 
-// pass reads the rest of a value that began with a token.
-func (c *check) pass(token json.Token) (err error) {
+// skipValue reads the rest of a value that began with a token.
+func (c *validator) skipValue(token json.Token) (err error) {
 	for depth := 0; ; {
 		switch token {
 		case json.Delim('{'), json.Delim('['):
@@ -205,155 +205,155 @@ func (c *check) pass(token json.Token) (err error) {
 		if depth == 0 {
 			return nil
 		}
-		if token, err = c.token(); err != nil {
+		if token, err = c.nextToken(); err != nil {
 			return err
 		}
 	}
 }
 
-func (c *check) object(s *Schema, field string) error {
+func (c *validator) validateObject(s *Schema, field string) error {
 	seen := make(map[string]bool)
 	for c.dec.More() {
-		token, err := c.token()
+		token, err := c.nextToken()
 		if err != nil {
 			return err
 		}
 		key, _ := token.(string)
-		name := join(field, key)
+		name := joinFieldPath(field, key)
 		property, known := s.Properties[key]
 		switch {
 		case !known && !s.Open:
-			c.fault(clip(name), "%q is not a member that is known here", clip(name))
+			c.addError(truncateInput(name), "%q is not a member that is known here", truncateInput(name))
 		case seen[key]:
-			c.fault(clip(name), "%s is given twice", clip(name))
+			c.addError(truncateInput(name), "%s is given twice", truncateInput(name))
 		}
 		if !known || seen[key] {
-			property = schemaAnything
+			property = schemaAny
 		}
 		seen[key] = true
-		if err := c.value(property, name); err != nil {
+		if err := c.validateValue(property, name); err != nil {
 			return err
 		}
 	}
 	for _, key := range s.Required {
 		if !seen[key] {
-			c.fault(join(field, key), "%s is required", join(field, key))
+			c.addError(joinFieldPath(field, key), "%s is required", joinFieldPath(field, key))
 		}
 	}
-	_, err := c.token()
+	_, err := c.nextToken()
 	return err
 }
 
-func (c *check) array(s *Schema, field string) error {
+func (c *validator) validateArray(s *Schema, field string) error {
 	for i := 0; c.dec.More(); i++ {
 		item := s.Items
 		if s.MaxItems > 0 && i >= s.MaxItems {
-			item = schemaAnything
+			item = schemaAny
 		}
 		if s.MaxItems > 0 && i == s.MaxItems {
-			c.fault(field, "%s must have at most %d items", orBody(field), s.MaxItems)
+			c.addError(field, "%s must have at most %d items", fieldOrBody(field), s.MaxItems)
 		}
-		if err := c.value(item, fmt.Sprintf("%s[%d]", field, i)); err != nil {
+		if err := c.validateValue(item, fmt.Sprintf("%s[%d]", field, i)); err != nil {
 			return err
 		}
 	}
-	_, err := c.token()
+	_, err := c.nextToken()
 	return err
 }
 
-// list is array for texts of which one may hold several. What is there again, once it is read, counts once.
-func (c *check) list(s *Schema, field string) error {
+// validateStringList is array for texts of which one may hold several. What is there again, once it is read, counts once.
+func (c *validator) validateStringList(s *Schema, field string) error {
 	before := c.dec.InputOffset() - 1
-	var given, meant []string
+	var given, normalized []string
 	seen := make(map[string]bool)
 	for i := 0; c.dec.More(); i++ {
-		token, err := c.token()
+		token, err := c.nextToken()
 		if err != nil {
 			return err
 		}
-		one, isText := token.(string)
-		if !isText {
+		str, isString := token.(string)
+		if !isString {
 			item := fmt.Sprintf("%s[%d]", field, i)
-			c.fault(item, "%s must be %s, not %s", item, "string", kindOf(token))
-			if err := c.pass(token); err != nil {
+			c.addError(item, "%s must be %s, not %s", item, "string", jsonType(token))
+			if err := c.skipValue(token); err != nil {
 				return err
 			}
 			continue
 		}
-		if given = append(given, one); s.MaxItems > 0 && len(meant) > s.MaxItems {
+		if given = append(given, str); s.MaxItems > 0 && len(normalized) > s.MaxItems {
 			continue
 		}
-		for _, text := range c.texts(s.Items, one, fmt.Sprintf("%s[%d]", field, i), true) {
+		for _, text := range c.validateString(s.Items, str, fmt.Sprintf("%s[%d]", field, i), true) {
 			if !seen[text] {
-				meant = append(meant, text)
+				normalized = append(normalized, text)
 			}
 			seen[text] = true
 		}
 	}
-	if s.MaxItems > 0 && len(meant) > s.MaxItems {
-		c.fault(field, "%s must have at most %d items", orBody(field), s.MaxItems)
+	if s.MaxItems > 0 && len(normalized) > s.MaxItems {
+		c.addError(field, "%s must have at most %d items", fieldOrBody(field), s.MaxItems)
 	}
-	if _, err := c.token(); err != nil {
+	if _, err := c.nextToken(); err != nil {
 		return err
 	}
-	if !slices.Equal(given, meant) {
-		c.mend(before, meant)
+	if !slices.Equal(given, normalized) {
+		c.replaceValue(before, normalized)
 	}
 	return nil
 }
 
-// texts returns what a text means, or notes why it means nothing.
-func (c *check) texts(s *Schema, given, field string, several bool) []string {
-	if s.WriteOnly && new(api.Secret).UnmarshalText([]byte(given)) != nil {
-		c.fault(field, "%s is redacted: send the secret, or leave it out to keep it", orBody(field))
+// validateString returns what a text means, or notes why it means nothing.
+func (c *validator) validateString(s *Schema, input, field string, multiple bool) []string {
+	if s.WriteOnly && new(api.Secret).UnmarshalText([]byte(input)) != nil {
+		c.addError(field, "%s is redacted: send the secret, or leave it out to keep it", fieldOrBody(field))
 		return nil
 	}
-	meant, err := s.read(given, several)
-	tooLong := func(one string) bool { return s.MaxLength > 0 && len(one) > s.MaxLength }
+	values, err := s.parseString(input, multiple)
+	tooLong := func(value string) bool { return s.MaxLength > 0 && len(value) > s.MaxLength }
 	switch {
-	case err == nil && !slices.ContainsFunc(meant, tooLong):
-		return meant
-	case err == nil || !several && tooLong(given):
-		c.fault(field, "%s is too long: at most %d bytes", orBody(field), s.MaxLength)
+	case err == nil && !slices.ContainsFunc(values, tooLong):
+		return values
+	case err == nil || !multiple && tooLong(input):
+		c.addError(field, "%s is too long: at most %d bytes", fieldOrBody(field), s.MaxLength)
 	case len(s.Enum) > 0:
-		c.fault(field, "%s must be one of %s", orBody(field), strings.Join(s.Enum, ", "))
+		c.addError(field, "%s must be one of %s", fieldOrBody(field), strings.Join(s.Enum, ", "))
 	default:
-		c.fault(field, "%v", err)
+		c.addError(field, "%v", err)
 	}
 	return nil
 }
 
-// holdsSeveral reports whether a text in a list may stand for several.
-func (s *Schema) holdsSeveral() bool {
+// allowsMultiple reports whether a text in a list may stand for several.
+func (s *Schema) allowsMultiple() bool {
 	kind, _ := text.KindOf(s.Text)
-	return kind.Lists() || len(s.Enum) > 0
+	return kind.AllowsList() || len(s.Enum) > 0
 }
 
-// read understands a text as the kind that it is of.
-func (s *Schema) read(given string, several bool) (meant []string, err error) {
+// parseString understands a text as the kind that it is of.
+func (s *Schema) parseString(input string, multiple bool) (values []string, err error) {
 	kind, _ := text.KindOf(s.Text)
-	var one string
+	var value string
 	switch {
-	case len(s.Enum) > 0 && several:
-		return text.Choices(given, s.Enum)
+	case len(s.Enum) > 0 && multiple:
+		return text.ParseChoices(input, s.Enum)
 	case len(s.Enum) > 0:
-		one, err = text.Choice(given, s.Enum)
+		value, err = text.ParseChoice(input, s.Enum)
 	case s.Format == "date-time":
-		var at time.Time
-		at, err = text.Moment(given)
-		one = at.Format(time.RFC3339Nano)
-	case s.Text != "" && several:
-		return kind.List(given)
+		var t time.Time
+		t, err = text.ParseTime(input)
+		value = t.Format(time.RFC3339Nano)
+	case s.Text != "" && multiple:
+		return kind.ParseList(input)
 	case s.Text != "":
-		one, err = kind.Read(given)
+		value, err = kind.Parse(input)
 	default:
-		one = given
+		value = input
 	}
-	return []string{one}, err
+	return []string{value}, err
 }
 
-// kindOf names the JSON Schema type of a token.
-func kindOf(token json.Token) string {
+// jsonType names the JSON Schema type of a token.
+func jsonType(token json.Token) string {
 	switch token := token.(type) {
 	case json.Delim:
 		if token == '{' {
@@ -374,19 +374,19 @@ func kindOf(token json.Token) string {
 	}
 }
 
-func join(field, key string) string {
+func joinFieldPath(field, key string) string {
 	if field == "" {
 		return key
 	}
 	return field + "." + key
 }
 
-func orBody(field string) string {
+func fieldOrBody(field string) string {
 	if field == "" {
 		return "the body"
 	}
 	return field
 }
 
-// clip bounds what is repeated of a stranger's words.
-func clip(s string) string { return directory.Cut(s, 100) }
+// truncateInput bounds what is repeated of a stranger's words.
+func truncateInput(s string) string { return directory.Truncate(s, 100) }

@@ -11,8 +11,8 @@ import (
 )
 
 // What the schema refuses is refused with the member at fault, not by the type that it would be read into.
-func TestDecode_namesTheMember(t *testing.T) {
-	schema := openapi.BodyOf[api.NewConnection]()
+func TestDecode_namesInvalidField(t *testing.T) {
+	schema := openapi.RequestSchema[api.NewConnection]()
 	for text, field := range map[string]string{
 		`{"issuer":"x","client_id":"x","max_age":1.0}`:                  "max_age",
 		`{"issuer":"x","client_id":"x","max_age":1e2}`:                  "max_age",
@@ -23,23 +23,23 @@ func TestDecode_namesTheMember(t *testing.T) {
 		`{"issuer":"x","client_id":"x","max_age":60,"client_secret":1}`: "client_secret",
 	} {
 		err := schema.Decode([]byte(text), new(api.NewConnection))
-		if refused, ok := errors.AsType[*directory.Error](err); !ok || refused.Kind != directory.KindInvalid || refused.Field != field {
+		if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Kind != directory.KindInvalid || dirErr.Field != field {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
 	long := `{"email":"` + strings.Repeat("é", 128) + `"}` // 128 characters
-	if err := openapi.BodyOf[api.SetupMail]().Decode([]byte(long), new(api.SetupMail)); err == nil || !strings.Contains(err.Error(), "email is too long: at most 254 bytes") {
+	if err := openapi.RequestSchema[api.SetupMail]().Decode([]byte(long), new(api.SetupMail)); err == nil || !strings.Contains(err.Error(), "email is too long: at most 254 bytes") {
 		t.Errorf("256 bytes: %v", err)
 	}
-	var read api.NewConnection
-	if err := schema.Decode([]byte(`{"issuer":"x","client_id":"x","max_age":60}`), &read); err != nil || read.MaxAge != 60 {
-		t.Errorf("read %+v: %v", read, err)
+	var decoded api.NewConnection
+	if err := schema.Decode([]byte(`{"issuer":"x","client_id":"x","max_age":60}`), &decoded); err != nil || decoded.MaxAge != 60 {
+		t.Errorf("read %+v: %v", decoded, err)
 	}
 }
 
 // All that is wrong with a text is told at once, each fault at its member, in the order of the text, and not without bound.
-func TestDecode_tellsAllFaults(t *testing.T) {
-	schema := openapi.BodyOf[api.NewConnection]()
+func TestDecode_reportsAllErrors(t *testing.T) {
+	schema := openapi.RequestSchema[api.NewConnection]()
 	for text, fields := range map[string]string{
 		`{"client_id":7,"max_age":-1,"prompt":"now","issuer":{"of":["x",{}]},"domains":[1,"a.example",true]}`: "client_id max_age prompt issuer domains[0] domains[2]",
 		`{"nonsense":[1,{"a":2}],"max_age":-1,"max_age":60}`:                                                  "nonsense max_age max_age issuer client_id",
@@ -47,26 +47,26 @@ func TestDecode_tellsAllFaults(t *testing.T) {
 		`[1,[2]]`: "",
 	} {
 		err := schema.Decode([]byte(text), new(api.NewConnection))
-		refused, ok := errors.AsType[*directory.Error](err)
+		dirErr, ok := errors.AsType[*directory.Error](err)
 		if !ok {
 			t.Errorf("%s: %v", text, err)
 			continue
 		}
-		told := []string{refused.Field}
-		for _, fault := range refused.Also {
-			told = append(told, fault.Field)
+		reported := []string{dirErr.Field}
+		for _, other := range dirErr.Also {
+			reported = append(reported, other.Field)
 		}
-		if got := strings.Join(told, " "); got != fields {
+		if got := strings.Join(reported, " "); got != fields {
 			t.Errorf("%s: told %s, want %s", text, got, fields)
 		}
 	}
 	err := schema.Decode([]byte(`{"domains":[`+strings.Repeat(`1,`, 90)+`1]}`), new(api.NewConnection))
-	if refused, ok := errors.AsType[*directory.Error](err); !ok || len(refused.Also) != 19 {
+	if dirErr, ok := errors.AsType[*directory.Error](err); !ok || len(dirErr.Also) != 19 {
 		t.Errorf("91 faults: %v", err)
 	}
 	for _, text := range []string{`{"client_id":7,"max_age":`, `{"client_id":7,}`, `{"issuer":{"a":[}}`} {
 		err := schema.Decode([]byte(text), new(api.NewConnection))
-		if refused, ok := errors.AsType[*directory.Error](err); !ok || refused.Field != "" || len(refused.Also) != 0 || !strings.Contains(refused.Detail, "not valid JSON") {
+		if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Field != "" || len(dirErr.Also) != 0 || !strings.Contains(dirErr.Detail, "not valid JSON") {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

@@ -5,14 +5,14 @@ import (
 )
 
 var applicationPages = []Page{
-	{Path: "/applications", Title: "Applications", File: "applications", For: api.Do.ListApplications, Show: applications, Acts: map[string]Act{
+	{Path: "/applications", Title: "Applications", File: "applications", Requires: api.Do.ListApplications, Show: showApplications, Actions: map[string]Action{
 		"create": createApplication,
 	}},
-	{Path: "/applications/:id", Title: "Application", File: "application", Group: noMenu, For: api.Do.GetApplication, Show: application, Acts: map[string]Act{
-		"save":   submit(api.Do.UpdateApplication, Done{Text: "The application was updated."}),
+	{Path: "/applications/:id", Title: "Application", File: "application", Group: noMenu, Requires: api.Do.GetApplication, Show: showApplication, Actions: map[string]Action{
+		"save":   formAction(api.Do.UpdateApplication, Result{Text: "The application was updated."}),
 		"rotate": rotateApplication,
-		"finish": press(api.Do.FinishApplicationRotation, Done{Text: "The previous secret is no longer valid."}),
-		"delete": sure(lostApplication, press(api.Do.DeleteApplication, Done{Text: "The application was deleted.", To: "/applications"})),
+		"finish": buttonAction(api.Do.FinishApplicationRotation, Result{Text: "The previous secret is no longer valid."}),
+		"delete": withConfirmation(deleteApplicationPrompt, buttonAction(api.Do.DeleteApplication, Result{Text: "The application was deleted.", Redirect: "/applications"})),
 	}},
 }
 
@@ -22,8 +22,8 @@ type applicationList struct {
 	api.ApplicationFields
 }
 
-func applications(v *Visit) (any, error) {
-	all, err := ask(v, api.Do.ListApplications, api.None{})
+func showApplications(v *Request) (any, error) {
+	all, err := runOp(v, api.Do.ListApplications, api.None{})
 	return applicationList{Applications: all}, err
 }
 
@@ -33,20 +33,22 @@ type applicationSecret struct {
 	Secret string // empty: a public application has none
 }
 
-func showSecret(made api.CreatedApplication, err error) (Done, error) {
-	return Done{Once: applicationSecret{made.Application, string(made.Secret)}, File: "application-secret", Made: true}, err
+func showApplicationSecret(created api.CreatedApplication, err error) (Result, error) {
+	return Result{Data: applicationSecret{created.Application, string(created.Secret)}, File: "application-secret", Created: true}, err
 }
 
-func createApplication(v *Visit) (Done, error) {
-	return showSecret(askWith(v, api.Do.CreateApplication, v.Form))
+func createApplication(v *Request) (Result, error) {
+	return showApplicationSecret(runForm(v, api.Do.CreateApplication, v.Form))
 }
 
-func application(v *Visit) (any, error) { return ask(v, api.Do.GetApplication, api.None{}, v.ID) }
-
-func rotateApplication(v *Visit) (Done, error) {
-	return showSecret(ask(v, api.Do.RotateApplicationSecret, api.None{}, v.ID))
+func showApplication(v *Request) (any, error) {
+	return runOp(v, api.Do.GetApplication, api.None{}, v.ID)
 }
 
-var lostApplication = question{
+func rotateApplication(v *Request) (Result, error) {
+	return showApplicationSecret(runOp(v, api.Do.RotateApplicationSecret, api.None{}, v.ID))
+}
+
+var deleteApplicationPrompt = confirmPrompt{
 	Title: "Delete the application?", Text: "Nobody will be able to sign in to it, and its tokens become invalid at once.", Button: "Delete application",
 }

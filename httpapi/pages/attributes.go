@@ -9,9 +9,9 @@ import (
 )
 
 var attributePages = []Page{
-	{Path: "/attributes", Title: "Attributes", File: "attributes", Group: "Settings", For: api.Do.ListAttributes, Show: attributes, Acts: map[string]Act{
-		"withhold": withhold(true, "Nobody gets this attribute any more.", "Nobody gets custom attributes any more."),
-		"release":  withhold(false, "The attribute is not withheld any more.", "Custom attributes are now withheld only if they are chosen individually."),
+	{Path: "/attributes", Title: "Attributes", File: "attributes", Group: "Settings", Requires: api.Do.ListAttributes, Show: showAttributes, Actions: map[string]Action{
+		"withhold": setWithheld(true, "Nobody gets this attribute any more.", "Nobody gets custom attributes any more."),
+		"release":  setWithheld(false, "The attribute is not withheld any more.", "Custom attributes are now withheld only if they are chosen individually."),
 	}},
 }
 
@@ -26,8 +26,8 @@ type attributeRow struct {
 	AsCustom       bool   // It is withheld with all custom attributes, and cannot be released alone.
 }
 
-func attributes(v *Visit) (any, error) {
-	all, err := ask(v, api.Do.ListAttributes, api.None{})
+func showAttributes(v *Request) (any, error) {
+	all, err := runOp(v, api.Do.ListAttributes, api.None{})
 	page := attributesPage{CustomWithheld: slices.Contains(all.Withheld, directory.CustomAttributes)}
 	for _, a := range all.Attributes {
 		if i := strings.LastIndexByte(a.Name, ':'); i >= 0 {
@@ -39,46 +39,46 @@ func attributes(v *Visit) (any, error) {
 	return page, err
 }
 
-// withhold adds one name to the organization's list, or removes it. All other entries stay as they are.
-func withhold(wanted bool, ofOne, ofCustom string) Act {
-	return func(v *Visit) (Done, error) {
-		all, err := ask(v, api.Do.ListAttributes, api.None{})
+// setWithheld adds one name to the organization's list, or removes it. All other entries stay as they are.
+func setWithheld(add bool, attributeMessage, customMessage string) Action {
+	return func(v *Request) (Result, error) {
+		all, err := runOp(v, api.Do.ListAttributes, api.None{})
 		if err != nil {
-			return Done{}, err
+			return Result{}, err
 		}
 		name := v.Form.Get("name")
 		withheld := slices.DeleteFunc(append([]string{}, all.Withheld...), func(listed string) bool { return strings.EqualFold(listed, name) })
-		if wanted {
+		if add {
 			withheld = append(withheld, name)
-		} else if directory.Lists(withheld, name) {
-			return Done{Text: "The attribute stays withheld, because all custom attributes are."}, nil
+		} else if directory.ListsAttribute(withheld, name) {
+			return Result{Text: "The attribute stays withheld, because all custom attributes are."}, nil
 		}
-		patch, err := api.Named[api.OrganizationChange](map[string][]string{"withheld_attributes": withheld})
+		patch, err := api.NewPatch[api.OrganizationChange](map[string][]string{"withheld_attributes": withheld})
 		if err == nil {
-			_, err = ask(v, api.Do.UpdateOrganization, patch)
+			_, err = runOp(v, api.Do.UpdateOrganization, patch)
 		}
 		if name == directory.CustomAttributes {
-			return Done{Text: ofCustom}, err
+			return Result{Text: customMessage}, err
 		}
-		return Done{Text: ofOne}, err
+		return Result{Text: attributeMessage}, err
 	}
 }
 
-// attributeShown is an attribute of a person, with its value as people read it.
-type attributeShown struct {
+// attributeView is an attribute of a person, with its value as people read it.
+type attributeView struct {
 	Name, Value string
 	Withheld    bool
-	Person      doer // who a manager is, where that is known
+	Person      actorView // who a manager is, where that is known
 }
 
-func (v *Visit) attributesOf(user string) ([]attributeShown, error) {
-	has, err := ask(v, api.Do.ListUserAttributes, api.None{}, user)
-	shown := make([]attributeShown, len(has.Attributes))
-	for i, a := range has.Attributes {
-		shown[i] = attributeShown{Name: a.Name, Value: a.Text(), Withheld: a.Withheld}
+func (v *Request) loadUserAttributes(user string) ([]attributeView, error) {
+	list, err := runOp(v, api.Do.ListUserAttributes, api.None{}, user)
+	views := make([]attributeView, len(list.Attributes))
+	for i, a := range list.Attributes {
+		views[i] = attributeView{Name: a.Name, Value: a.Text(), Withheld: a.Withheld}
 		if a.Name == "manager" {
-			shown[i].Person = v.actor("user:"+shown[i].Value, map[string]doer{})
+			views[i].Person = v.lookupActor("user:"+views[i].Value, map[string]actorView{})
 		}
 	}
-	return shown, err
+	return views, err
 }

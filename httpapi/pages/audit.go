@@ -12,7 +12,7 @@ import (
 // auditRow is a row of the audit log in words.
 type auditRow struct {
 	api.AuditRow
-	Who   doer
+	Who   actorView
 	What  string
 	About []phrase
 }
@@ -26,29 +26,29 @@ type phrase struct {
 	Change *api.AuditChange // a value before and after; Words are its field
 }
 
-func audit(v *Visit) (any, error) {
+func showAuditLog(v *Request) (any, error) {
 	list := api.Do.ListAudit
 	if v.Organization.ID == "" {
 		list = api.Do.ListRegionAudit
 	}
-	log, err := askWith(v, list, v.Query)
+	log, err := runForm(v, list, v.Query)
 	rows := make([]auditRow, len(log.Rows))
 	for i := range log.Rows {
-		rows[i] = v.auditRow(&log.Rows[i])
+		rows[i] = v.newAuditRow(&log.Rows[i])
 	}
-	shown := listOf(v, "/audit", rows, log.NextPage)
-	shown.Oldest = log.Oldest
-	return shown, err
+	page := newLogPage(v, "/audit", rows, log.NextPage)
+	page.Oldest = log.Oldest
+	return page, err
 }
 
-func (v *Visit) auditRow(row *api.AuditRow) auditRow {
-	shown := auditRow{AuditRow: *row, Who: doerOf(row.Actor), What: cmp.Or(auditEvents[row.Event], row.Event)}
+func (v *Request) newAuditRow(row *api.AuditRow) auditRow {
+	view := auditRow{AuditRow: *row, Who: newActorView(row.Actor), What: cmp.Or(auditEvents[row.Event], row.Event)}
 	known := make(map[string]phrase, len(row.Mentions))
 	for _, m := range row.Mentions {
-		known[m.ID] = v.mentioned(m)
+		known[m.ID] = v.mentionPhrase(m)
 	}
-	if _, id, _ := strings.Cut(row.Actor, ":"); shown.Who.Kind != "provider" && known[id].URL != "" {
-		shown.Who = doer{Name: known[id].Name, URL: known[id].URL}
+	if _, id, _ := strings.Cut(row.Actor, ":"); view.Who.Kind != "provider" && known[id].URL != "" {
+		view.Who = actorView{Name: known[id].Name, URL: known[id].URL}
 	}
 	subject, isKnown := known[row.Subject]
 	if row.Subject == "all" { // sessions
@@ -59,34 +59,34 @@ func (v *Visit) auditRow(row *api.AuditRow) auditRow {
 	kind, _, _ := strings.Cut(row.Event, ".")
 	switch {
 	case row.Detail == "" || row.Detail == "suspended" || kind == "session": // the event says it; or it is the id of the session
-		shown.About = []phrase{subject}
-	case slices.Contains(inLedgersWords, row.Event) && len(row.Changes) > 0: // they say more
-		shown.About = []phrase{subject}
-	case slices.Contains(inLedgersWords, row.Event):
-		shown.About = []phrase{subject}
+		view.About = []phrase{subject}
+	case slices.Contains(eventsWithGeneratedDetail, row.Event) && len(row.Changes) > 0: // they say more
+		view.About = []phrase{subject}
+	case slices.Contains(eventsWithGeneratedDetail, row.Event):
+		view.About = []phrase{subject}
 		for detail := range strings.SplitSeq(row.Detail, ", ") {
-			shown.About = append(shown.About, phraseOf(detail, known))
+			view.About = append(view.About, parseAuditDetail(detail, known))
 		}
 	case !isKnown && slices.Contains([]string{"key", "token", "webhook"}, kind) || subject.Name == row.Detail: // its name at that time
-		shown.About = []phrase{{Name: row.Detail, URL: subject.URL}}
+		view.About = []phrase{{Name: row.Detail, URL: subject.URL}}
 	default:
-		shown.About = []phrase{subject, {Name: row.Detail}}
+		view.About = []phrase{subject, {Name: row.Detail}}
 	}
 	for _, change := range row.Changes {
 		if _, id, _ := strings.Cut(change.New, ":"); change.Field == "key_created_by" {
 			change.New = cmp.Or(known[id].Name, id)
 		}
-		named := func(p phrase) bool { return p.Name != "" && p.Name == change.Old+change.New }
-		if !slices.ContainsFunc(shown.About, named) { // the name of what was made or deleted
-			shown.About = append(shown.About, v.changed(change))
+		isMentioned := func(p phrase) bool { return p.Name != "" && p.Name == change.Old+change.New }
+		if !slices.ContainsFunc(view.About, isMentioned) { // the name of what was made or deleted
+			view.About = append(view.About, v.changePhrase(change))
 		}
 	}
-	shown.About = slices.DeleteFunc(shown.About, func(p phrase) bool { return p == phrase{} })
-	return shown
+	view.About = slices.DeleteFunc(view.About, func(p phrase) bool { return p == phrase{} })
+	return view
 }
 
-// changed tells a value before and after.
-func (v *Visit) changed(c api.AuditChange) phrase {
+// changePhrase tells a value before and after.
+func (v *Request) changePhrase(c api.AuditChange) phrase {
 	for _, value := range []*string{&c.Old, &c.New} {
 		switch *value {
 		case "true":
@@ -98,10 +98,10 @@ func (v *Visit) changed(c api.AuditChange) phrase {
 	return phrase{Words: c.Field, Change: &c}
 }
 
-// mentioned returns the name of something and where its page is.
-func (v *Visit) mentioned(m api.Mention) phrase {
+// mentionPhrase returns the name of something and where its page is.
+func (v *Request) mentionPhrase(m api.Mention) phrase {
 	if m.Kind == "connection" || m.Kind == "connection_request" {
-		m.Name = providerAt(m.Name).Name
+		m.Name = providerForIssuer(m.Name).Name
 	}
 	if m.Kind == "deleted_team" {
 		return phrase{Name: m.Name}
@@ -114,27 +114,27 @@ func (v *Visit) mentioned(m api.Mention) phrase {
 	}[m.Kind])}
 }
 
-// phraseOf reads a detail in the ledger's words, such as "client_id", "+member of team 4f…" or "took the place of 4f…".
-func phraseOf(detail string, known map[string]phrase) phrase {
-	words := detail
-	var said phrase
+// parseAuditDetail reads a detail in the ledger's words, such as "client_id", "+member of team 4f…" or "took the place of 4f…".
+func parseAuditDetail(detail string, known map[string]phrase) phrase {
+	text := detail
+	var result phrase
 	if at := strings.LastIndexByte(detail, ' '); at > 0 {
 		if named, ok := known[detail[at+1:]]; ok {
-			said, words = named, detail[:at]
+			result, text = named, detail[:at]
 		}
 	}
-	for sign, shown := range map[string]string{"+": "+", "-": "−"} {
-		if role, ok := strings.CutPrefix(words, sign); ok {
-			said.Sign, said.Role = shown, strings.TrimSuffix(role, " of team")
-			return said
+	for sign, symbol := range map[string]string{"+": "+", "-": "−"} {
+		if role, ok := strings.CutPrefix(text, sign); ok {
+			result.Sign, result.Role = symbol, strings.TrimSuffix(role, " of team")
+			return result
 		}
 	}
-	said.Words = words
-	return said
+	result.Words = text
+	return result
 }
 
-// inLedgersWords are the events whose detail is in the ledger's own words, with ids in them. That of others is what somebody wrote.
-var inLedgersWords = []string{
+// eventsWithGeneratedDetail are the events whose detail is in the ledger's own words, with ids in them. That of others is what somebody wrote.
+var eventsWithGeneratedDetail = []string{
 	"access.changed", "access.rules_changed", "connection.algorithm", "connection.changed", "organization.changed", "sessions.ended", "user.created",
 	"user.replaced",
 }

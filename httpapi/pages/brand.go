@@ -7,28 +7,28 @@ import (
 )
 
 var brandPages = []Page{
-	{Path: "/brand", Title: "Brand", File: "brand", Group: "Settings", For: api.Do.UpdateBrand, Call: api.Do.GetBrand, Show: brand, Acts: map[string]Act{
+	{Path: "/brand", Title: "Brand", File: "brand", Group: "Settings", Requires: api.Do.UpdateBrand, APICall: api.Do.GetBrand, Show: showBrand, Actions: map[string]Action{
 		"save": saveBrand, "remove-logo": removeLogo,
-		"remove": sure(lostBrand, press(api.Do.DeleteBrand, Done{Text: "The brand was removed."})),
+		"remove": withConfirmation(removeBrandPrompt, buttonAction(api.Do.DeleteBrand, Result{Text: "The brand was removed."})),
 	}},
 }
 
-func brand(v *Visit) (any, error) { return ask(v, api.Do.GetBrand, api.None{}) }
+func showBrand(v *Request) (any, error) { return runOp(v, api.Do.GetBrand, api.None{}) }
 
 // saveBrand keeps the logo where no file was chosen.
-func saveBrand(v *Visit) (Done, error) {
+func saveBrand(v *Request) (Result, error) {
 	if v.Form.Get("logo") == "" {
 		v.Form.Del("logo")
 	}
-	_, err := askWith(v, api.Do.UpdateBrand, v.Form)
-	return Done{Text: "Saved."}, err
+	_, err := runForm(v, api.Do.UpdateBrand, v.Form)
+	return Result{Text: "Saved."}, err
 }
 
-func removeLogo(v *Visit) (Done, error) {
-	_, err := askWith(v, api.Do.UpdateBrand, url.Values{"logo": {""}})
-	return Done{Text: "The logo was removed."}, err
+func removeLogo(v *Request) (Result, error) {
+	_, err := runForm(v, api.Do.UpdateBrand, url.Values{"logo": {""}})
+	return Result{Text: "The logo was removed."}, err
 }
 
-var lostBrand = question{
+var removeBrandPrompt = confirmPrompt{
 	Title: "Remove the brand?", Text: "Pages and mails will show the brand of the region again. The logo is deleted.", Button: "Remove",
 }

@@ -11,23 +11,23 @@ import (
 const groupProvider = "Identity provider"
 
 var directorySyncPages = []Page{
-	{Path: "/directory-sync", Title: "Directory sync", File: "directory-sync", Group: groupProvider, For: api.Do.ListScimTokens, Show: directorySync, Acts: map[string]Act{
-		"request":        press(api.Do.RequestDirectorySync, Done{Text: "Directory sync was requested. You will get a mail when it has been reviewed."}),
-		"withdraw":       press(api.Do.WithdrawDirectorySync, Done{Text: "The request was withdrawn."}),
-		"activate":       press(api.Do.ActivateDirectorySync, Done{Text: "Directory sync is enabled. Now create a token."}),
+	{Path: "/directory-sync", Title: "Directory sync", File: "directory-sync", Group: groupProvider, Requires: api.Do.ListScimTokens, Show: showDirectorySync, Actions: map[string]Action{
+		"request":        buttonAction(api.Do.RequestDirectorySync, Result{Text: "Directory sync was requested. You will get a mail when it has been reviewed."}),
+		"withdraw":       buttonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
+		"activate":       buttonAction(api.Do.ActivateDirectorySync, Result{Text: "Directory sync is enabled. Now create a token."}),
 		"create-token":   createToken,
-		"revoke-token":   sure(lostToken, press(api.Do.RevokeScimToken, Done{Text: "The token was revoked."}, "id")),
+		"revoke-token":   withConfirmation(revokeTokenPrompt, buttonAction(api.Do.RevokeScimToken, Result{Text: "The token was revoked."}, "id")),
 		"create-client":  createClient,
-		"delete-client":  press(api.Do.DeleteScimClient, Done{Text: "The client and its tokens were deleted."}, "id"),
+		"delete-client":  buttonAction(api.Do.DeleteScimClient, Result{Text: "The client and its tokens were deleted."}, "id"),
 		"approve-client": approveClient,
-		"approve":        submit(api.Do.ApproveDirectorySync, Done{Text: "Directory sync was approved. An owner can now enable it."}),
-		"return":         submit(api.Do.ReturnDirectorySync, Done{Text: "The request was returned to the owner."}),
+		"approve":        formAction(api.Do.ApproveDirectorySync, Result{Text: "Directory sync was approved. An owner can now enable it."}),
+		"return":         formAction(api.Do.ReturnDirectorySync, Result{Text: "The request was returned to the owner."}),
 		"pause":          pauseSync, "resume": resumeSync,
 	}},
 }
 
-// syncOf is what directorySync shows.
-type syncOf struct {
+// directorySyncData is what directorySync shows.
+type directorySyncData struct {
 	api.Organization
 	Tokens   []api.ScimToken
 	Clients  []api.ScimClient
@@ -36,40 +36,40 @@ type syncOf struct {
 	Guides   []idp.Provider
 }
 
-func directorySync(v *Visit) (any, error) {
-	organization, err := ask(v, api.Do.GetOrganization, api.None{})
+func showDirectorySync(v *Request) (any, error) {
+	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	tokens, err := ask(v, api.Do.ListScimTokens, api.None{})
+	tokens, err := runOp(v, api.Do.ListScimTokens, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	clients, err := ask(v, api.Do.ListScimClients, api.None{})
+	clients, err := runOp(v, api.Do.ListScimClients, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	shown := syncOf{Organization: organization, Tokens: tokens.Tokens, Clients: clients.Clients, Guides: idp.All}
-	used := slices.Clone(tokens.Tokens)
+	data := directorySyncData{Organization: organization, Tokens: tokens.Tokens, Clients: clients.Clients, Guides: idp.All}
+	allTokens := slices.Clone(tokens.Tokens)
 	for _, client := range clients.Clients {
-		used = append(used, client.Tokens...)
+		allTokens = append(allTokens, client.Tokens...)
 	}
-	for _, token := range used {
-		if token.LastUsed != nil && (shown.LastUsed == nil || token.LastUsed.After(*shown.LastUsed)) {
-			shown.LastUsed = token.LastUsed
+	for _, token := range allTokens {
+		if token.LastUsed != nil && (data.LastUsed == nil || token.LastUsed.After(*data.LastUsed)) {
+			data.LastUsed = token.LastUsed
 		}
 	}
-	shown.Provider, err = providerOf(v)
-	return shown, err
+	data.Provider, err = findSignInProvider(v)
+	return data, err
 }
 
-// providerOf finds the provider that people of the organization sign in through; nil: there is none yet.
-func providerOf(v *Visit) (*idp.Provider, error) {
-	connections, err := ask(v, api.Do.ListConnections, api.None{})
+// findSignInProvider finds the provider that people of the organization sign in through; nil: there is none yet.
+func findSignInProvider(v *Request) (*idp.Provider, error) {
+	connections, err := runOp(v, api.Do.ListConnections, api.None{})
 	if err != nil || len(connections.Connections) == 0 {
 		return nil, err
 	}
-	return providerAt(connections.Connections[0].Issuer), nil
+	return providerForIssuer(connections.Connections[0].Issuer), nil
 }
 
 // newCredentials are shown once, with all that goes into the provider's fields beside them.
@@ -82,30 +82,30 @@ type newCredentials struct {
 // Value is something to copy. Its name is a text, or the provider's own word.
 type Value struct{ Name, Text string }
 
-func createToken(v *Visit) (Done, error) {
-	token, err := askWith(v, api.Do.CreateScimToken, v.Form)
+func createToken(v *Request) (Result, error) {
+	token, err := runForm(v, api.Do.CreateScimToken, v.Form)
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
 	base, name := "SCIM base URL", "Token"
-	if provider, err := providerOf(v); err == nil && provider != nil {
+	if provider, err := findSignInProvider(v); err == nil && provider != nil {
 		base, name = provider.Sync.Base, provider.Sync.Token
 	}
-	return Done{Made: true, File: "new-credentials", Once: newCredentials{
+	return Result{Created: true, File: "new-credentials", Data: newCredentials{
 		Title: "Your new token", Values: []Value{{base, token.SCIMBase}, {name, string(token.Token)}}, Voided: len(token.Voided),
 	}}, nil
 }
 
-var lostToken = question{Title: "Revoke the token?", Text: "Identity providers that use it lose access at once.", Button: "Revoke"}
+var revokeTokenPrompt = confirmPrompt{Title: "Revoke the token?", Text: "Identity providers that use it lose access at once.", Button: "Revoke"}
 
-func createClient(v *Visit) (Done, error) {
-	client, err := askWith(v, api.Do.CreateScimClient, v.Form)
+func createClient(v *Request) (Result, error) {
+	client, err := runForm(v, api.Do.CreateScimClient, v.Form)
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	organization, err := ask(v, api.Do.GetOrganization, api.None{})
+	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
 	values := []Value{
 		{"SCIM base URL", organization.SCIMBase}, {"Client ID", client.ID}, {"Client secret", string(client.Secret)}, {"Token URL", client.TokenURL},
@@ -113,7 +113,7 @@ func createClient(v *Visit) (Done, error) {
 	if len(client.RedirectURIs) > 0 {
 		values = append(values, Value{"Authorization URL", client.AuthorizeURL})
 	}
-	return Done{Made: true, File: "new-credentials", Once: newCredentials{Title: "Your new client", Values: values}}, nil
+	return Result{Created: true, File: "new-credentials", Data: newCredentials{Title: "Your new client", Values: values}}, nil
 }
 
 // approvalCode lets a person approve a client on the page that the provider opens.
@@ -122,17 +122,17 @@ type approvalCode struct {
 	Expires time.Time
 }
 
-func approveClient(v *Visit) (Done, error) {
-	approval, err := ask(v, api.Do.ApproveScimClient, api.None{}, v.Form.Get("id"))
-	return Done{File: "approval", Once: approvalCode{string(approval.Code), approval.Expires}}, err
+func approveClient(v *Request) (Result, error) {
+	approval, err := runOp(v, api.Do.ApproveScimClient, api.None{}, v.Form.Get("id"))
+	return Result{File: "approval", Data: approvalCode{string(approval.Code), approval.Expires}}, err
 }
 
-func pauseSync(v *Visit) (Done, error) {
-	_, err := askWith(v, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"true"}})
-	return Done{Text: "Directory sync is paused. Your identity provider will try again later."}, err
+func pauseSync(v *Request) (Result, error) {
+	_, err := runForm(v, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"true"}})
+	return Result{Text: "Directory sync is paused. Your identity provider will try again later."}, err
 }
 
-func resumeSync(v *Visit) (Done, error) {
-	_, err := askWith(v, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"false"}})
-	return Done{Text: "Directory sync has been resumed."}, err
+func resumeSync(v *Request) (Result, error) {
+	_, err := runForm(v, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"false"}})
+	return Result{Text: "Directory sync has been resumed."}, err
 }

@@ -8,10 +8,10 @@
 //
 //   - It notes what each field had in it. When the form is sent, the page is rendered again and compared: Visit.Form has for a field that the visitor did not touch
 //     what is there now, and one that somebody else changed, too, is refused with both values. No act looks for that.
-//   - Visit.Untouched names the fields that the visitor left as they were. askWith leaves them out for an operation that takes a patch. For one that takes a
-//     whole thing, start from what is there and lay Visit.touched(v.Form) over it, so that what the form does not show, or cannot show exactly, stays.
+//   - Visit.Untouched names the fields that the visitor left as they were. runForm leaves them out for an operation that takes a patch. For one that takes a
+//     whole thing, start from what is there and lay Request.editedFields(v.Form) over it, so that what the form does not show, or cannot show exactly, stays.
 //   - After a refusal all comes back as it was typed, also a secret, which the page has sealed for an hour. Each fault stands at the field that it names:
-//     return a directory.Error with the field's name in the API, and several with directory.Together. Templates need neither Value nor error texts.
+//     return a directory.Error with the field's name in the API, and several with directory.JoinErrors. Templates need neither Value nor error texts.
 //
 // The rules for groups have rows that come and go: a form with the attribute data-rows is compared and shown by its own page.
 package pages

@@ -10,8 +10,8 @@ import (
 )
 
 var domainPages = []Page{
-	{Path: "/domains", Title: "Domains", File: "domains", Group: groupProvider, For: api.Do.ListDomains, CallsOut: true, Show: domains, Acts: map[string]Act{
-		"claim": claimDomain, "verify": verifyDomain, "remove": askDomain, "remove-now": removeDomain,
+	{Path: "/domains", Title: "Domains", File: "domains", Group: groupProvider, Requires: api.Do.ListDomains, CallsExternalHost: true, Show: showDomains, Actions: map[string]Action{
+		"claim": claimDomain, "verify": verifyDomain, "remove": confirmRemoveDomain, "remove-now": removeDomain,
 	}},
 }
 
@@ -29,27 +29,27 @@ func (l domainList) LookFor(name string) *api.DomainLook {
 	return l.Look.Look
 }
 
-func domains(v *Visit) (any, error) {
-	all, err := ask(v, api.Do.ListDomains, api.None{})
+func showDomains(v *Request) (any, error) {
+	all, err := runOp(v, api.Do.ListDomains, api.None{})
 	return domainList{Domains: all}, err
 }
 
-func claimDomain(v *Visit) (Done, error) {
-	domain, err := askWith(v, api.Do.ClaimDomain, v.Form)
-	return Done{Text: "%s was added. Now create the record in its DNS.", About: []any{domain.Name}}, err
+func claimDomain(v *Request) (Result, error) {
+	domain, err := runForm(v, api.Do.ClaimDomain, v.Form)
+	return Result{Text: "%s was added. Now create the record in its DNS.", Args: []any{domain.Name}}, err
 }
 
-func verifyDomain(v *Visit) (Done, error) {
-	domain, err := ask(v, api.Do.VerifyDomain, api.None{}, v.Form.Get("domain"))
+func verifyDomain(v *Request) (Result, error) {
+	domain, err := runOp(v, api.Do.VerifyDomain, api.None{}, v.Form.Get("domain"))
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	all, err := ask(v, api.Do.ListDomains, api.None{})
-	return Done{File: "domains", Once: domainList{all, &domain}}, err
+	all, err := runOp(v, api.Do.ListDomains, api.None{})
+	return Result{File: "domains", Data: domainList{all, &domain}}, err
 }
 
-// question asks whether something is to be done that may sign people out or lock them out.
-type question struct {
+// confirmPrompt asks whether something is to be done that may sign people out or lock them out.
+type confirmPrompt struct {
 	Title, Text string
 	About       string             // what it is done to, in the title
 	Preview     *api.SignInPreview // nil: not for the visitor
@@ -58,58 +58,58 @@ type question struct {
 	Button      string
 }
 
-// sure does what a form asks for once somebody has confirmed it: on a page, or in a question of console.js.
-func sure(asked question, act Act) Act {
-	return func(v *Visit) (Done, error) {
+// withConfirmation does what a form asks for once somebody has confirmed it: on a page, or in a question of console.js.
+func withConfirmation(prompt confirmPrompt, action Action) Action {
+	return func(v *Request) (Result, error) {
 		if v.Form.Has("sure") {
-			return act(v)
+			return action(v)
 		}
-		asked := asked
-		asked.Do = v.Form.Get("do")
-		if asked.About == "" && strings.Contains(asked.Title, "%s") {
-			asked.About = v.Form.Get("name")
+		prompt := prompt
+		prompt.Do = v.Form.Get("do")
+		if prompt.About == "" && strings.Contains(prompt.Title, "%s") {
+			prompt.About = v.Form.Get("name")
 		}
 		for _, name := range slices.Sorted(maps.Keys(v.Form)) {
 			for _, value := range v.Form[name] {
 				if name != "do" {
-					asked.Hidden = append(asked.Hidden, Value{name, value})
+					prompt.Hidden = append(prompt.Hidden, Value{name, value})
 				}
 			}
 		}
-		return Done{File: "question", Once: asked}, nil
+		return Result{File: "question", Data: prompt}, nil
 	}
 }
 
-// ticked does what a form asks for if somebody is ticked in it.
-func ticked(field string, act Act) Act {
-	return func(v *Visit) (Done, error) {
+// requireSelection does what a form asks for if somebody is ticked in it.
+func requireSelection(field string, action Action) Action {
+	return func(v *Request) (Result, error) {
 		if !v.Form.Has(field) {
-			return Done{}, directory.Errorf(directory.KindInvalid, field, "select people first")
+			return Result{}, directory.Errorf(directory.KindInvalid, field, "select people first")
 		}
-		return act(v)
+		return action(v)
 	}
 }
 
-// previewOf returns whom a change would lock out; nil if the visitor may not see that.
-func previewOf(v *Visit, change api.SignInTrial) (*api.SignInPreview, error) {
-	if !api.Do.PreviewSignIn.May(v.Caller) {
+// previewSignInChange returns whom a change would lock out; nil if the visitor may not see that.
+func previewSignInChange(v *Request, change api.SignInTrial) (*api.SignInPreview, error) {
+	if !api.Do.PreviewSignIn.Allows(v.Caller) {
 		return nil, nil
 	}
-	preview, err := ask(v, api.Do.PreviewSignIn, change)
+	preview, err := runOp(v, api.Do.PreviewSignIn, change)
 	return &preview, err
 }
 
-func askDomain(v *Visit) (Done, error) {
+func confirmRemoveDomain(v *Request) (Result, error) {
 	name := v.Form.Get("domain")
-	preview, err := previewOf(v, api.SignInTrial{Domain: name})
-	return Done{File: "question", Once: question{
+	preview, err := previewSignInChange(v, api.SignInTrial{Domain: name})
+	return Result{File: "question", Data: confirmPrompt{
 		Title: "Remove %s?", About: name, Text: "People with an address in this domain will no longer be sent to your identity provider. You can verify the domain again later.",
 		Preview: preview, Do: "remove-now", Hidden: []Value{{"domain", name}}, Button: "Remove",
 	}}, err
 }
 
-func removeDomain(v *Visit) (Done, error) {
+func removeDomain(v *Request) (Result, error) {
 	name := v.Form.Get("domain")
-	_, err := ask(v, api.Do.DeleteDomain, api.None{}, name)
-	return Done{Text: "%s was removed.", About: []any{name}}, err
+	_, err := runOp(v, api.Do.DeleteDomain, api.None{}, name)
+	return Result{Text: "%s was removed.", Args: []any{name}}, err
 }

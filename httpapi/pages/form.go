@@ -7,29 +7,29 @@ import (
 	"strings"
 )
 
-// formOf writes what the API says as the fields of a form, which askWith reads: lists of texts have a line for each.
-func formOf(said any) url.Values {
-	text, err := json.Marshal(said)
+// encodeForm writes what the API says as the fields of a form, which runForm reads: lists of texts have a line for each.
+func encodeForm(value any) url.Values {
+	data, err := json.Marshal(value)
 	if err != nil {
 		return nil
 	}
-	var members map[string]any
-	decoder := json.NewDecoder(strings.NewReader(string(text)))
+	var fields map[string]any
+	decoder := json.NewDecoder(strings.NewReader(string(data)))
 	decoder.UseNumber()
-	if decoder.Decode(&members) != nil {
+	if decoder.Decode(&fields) != nil {
 		return nil
 	}
 	form := url.Values{}
-	fillForm(form, "", members)
+	fillForm(form, "", fields)
 	return form
 }
 
-func fillForm(form url.Values, above string, members map[string]any) {
-	for name, value := range members {
+func fillForm(form url.Values, prefix string, fields map[string]any) {
+	for name, value := range fields {
 		switch value := value.(type) {
 		case nil:
 		case map[string]any:
-			fillForm(form, above+name+".", value)
+			fillForm(form, prefix+name+".", value)
 		case []any:
 			var lines []string
 			for _, line := range value {
@@ -37,9 +37,9 @@ func fillForm(form url.Values, above string, members map[string]any) {
 					lines = append(lines, text)
 				}
 			}
-			form.Set(above+name, strings.Join(lines, "\n"))
+			form.Set(prefix+name, strings.Join(lines, "\n"))
 		default:
-			form.Set(above+name, fmt.Sprint(value))
+			form.Set(prefix+name, fmt.Sprint(value))
 		}
 	}
 }

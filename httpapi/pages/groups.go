@@ -5,7 +5,7 @@ import (
 )
 
 var groupPages = []Page{
-	{Path: "/groups", Title: "Groups", File: "groups", Group: "Access", For: api.Do.ListGroups, Show: groups},
+	{Path: "/groups", Title: "Groups", File: "groups", Group: "Access", Requires: api.Do.ListGroups, Show: showGroups},
 }
 
 // groupList is what groups shows.
@@ -16,11 +16,11 @@ type groupList struct {
 	Waiting bool // they give nothing yet
 }
 
-func groups(v *Visit) (any, error) {
-	found, err := askWith(v, api.Do.ListGroups, v.Query)
+func showGroups(v *Request) (any, error) {
+	found, err := runForm(v, api.Do.ListGroups, v.Query)
 	if err != nil {
 		return nil, err
 	}
-	rules, err := ask(v, api.Do.GetAccess, api.None{})
-	return groupList{Groups: found, Search: v.Query.Get("search"), Next: v.next("/groups", found.NextPage), Waiting: rules.Waiting}, err
+	mappings, err := runOp(v, api.Do.GetAccess, api.None{})
+	return groupList{Groups: found, Search: v.Query.Get("search"), Next: v.nextPageURL("/groups", found.NextPage), Waiting: mappings.Waiting}, err
 }

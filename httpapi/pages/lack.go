@@ -5,21 +5,21 @@ import (
 	"domicile/internal/api"
 )
 
-// lack says why somebody does not have a role or a place in a team.
-type lack struct {
+// accessExplanation says why somebody does not have a role or a place in a team.
+type accessExplanation struct {
 	api.AccessExplanation
 	What string // the role or the team, as it was asked for
 }
 
-// lacks explains a role or a team that the visitor names. A role may be named as the page shows it, in the visitor's language.
-func (p *onePerson) lacks(v *Visit, what string) (*lack, error) {
-	question := api.AccessQuestion{Of: what}
+// explainAccess explains a role or a team that the visitor names. A role may be named as the page shows it, in the visitor's language.
+func (p *personData) explainAccess(v *Request, roleOrTeam string) (*accessExplanation, error) {
+	query := api.ExplanationQuery{Of: roleOrTeam}
 	for _, role := range append([]string{"member"}, p.Roles...) {
-		if name := directory.Fold(what); name == role || name == directory.Fold(v.Language.Label(role)) {
-			question.Of = role
+		if name := directory.Fold(roleOrTeam); name == role || name == directory.Fold(v.Language.Label(role)) {
+			query.Of = role
 			break
 		}
 	}
-	found, err := ask(v, api.Do.ExplainUserAccess, question, v.ID)
-	return &lack{found, what}, err
+	found, err := runOp(v, api.Do.ExplainUserAccess, query, v.ID)
+	return &accessExplanation{found, roleOrTeam}, err
 }

@@ -16,25 +16,25 @@ import (
 const groupLogs = "Logs"
 
 var logPages = []Page{
-	{Path: "/sync-log", Title: "Sync log", File: "sync-log", Group: groupLogs, For: api.Do.ListSyncLog, Show: syncLog, Save: saved(api.Do.SaveSyncLog)},
-	{Path: "/sync-log/:id", Title: "SCIM request", File: "sync-row", Group: noMenu, For: api.Do.GetSyncRow, Show: syncRow, Acts: map[string]Act{
+	{Path: "/sync-log", Title: "Sync log", File: "sync-log", Group: groupLogs, Requires: api.Do.ListSyncLog, Show: showSyncLog, Download: downloadLog(api.Do.SaveSyncLog)},
+	{Path: "/sync-log/:id", Title: "SCIM request", File: "sync-row", Group: noMenu, Requires: api.Do.GetSyncRow, Show: showSyncRow, Actions: map[string]Action{
 		"replay": replayRow,
 	}},
-	{Path: "/sign-ins", Title: "Sign-ins", File: "sign-ins", Group: groupLogs, For: api.Do.ListSignIns, Show: signIns, Save: saved(api.Do.SaveSignIns)},
-	{Path: "/audit", Title: "Audit log", File: "audit", Group: groupLogs, For: api.Do.ListAudit, Show: audit, Save: saved(api.Do.SaveAudit)},
+	{Path: "/sign-ins", Title: "Sign-ins", File: "sign-ins", Group: groupLogs, Requires: api.Do.ListSignIns, Show: showSignIns, Download: downloadLog(api.Do.SaveSignIns)},
+	{Path: "/audit", Title: "Audit log", File: "audit", Group: groupLogs, Requires: api.Do.ListAudit, Show: showAuditLog, Download: downloadLog(api.Do.SaveAudit)},
 }
 
 var regionLogPages = []Page{
-	{Path: "/audit", Title: "Audit log", File: "audit", For: api.Do.ListRegionAudit, Show: audit, Save: saved(api.Do.SaveRegionAudit)},
+	{Path: "/audit", Title: "Audit log", File: "audit", Requires: api.Do.ListRegionAudit, Show: showAuditLog, Download: downloadLog(api.Do.SaveRegionAudit)},
 }
 
-// saved returns all that a page of a log was asked for.
-func saved[In any](o api.Operation[In, api.Download]) func(*Visit) (api.Download, error) {
-	return func(v *Visit) (api.Download, error) { return askWith(v, o, v.Query) }
+// downloadLog returns all that a page of a log was asked for.
+func downloadLog[In any](o api.Operation[In, api.Download]) func(*Request) (api.Download, error) {
+	return func(v *Request) (api.Download, error) { return runForm(v, o, v.Query) }
 }
 
-// listed is a page of a log.
-type listed[T any] struct {
+// logPage is a page of a log.
+type logPage[T any] struct {
 	Rows   []T
 	Next   string
 	First  bool // the newest rows: they update by themselves
@@ -45,7 +45,7 @@ type listed[T any] struct {
 }
 
 // Searched reports whether the rows are only those that somebody asked for.
-func (l listed[T]) Searched() bool {
+func (l logPage[T]) Searched() bool {
 	for _, value := range l.Asked {
 		if value != "" {
 			return true
@@ -54,45 +54,45 @@ func (l listed[T]) Searched() bool {
 	return false
 }
 
-func listOf[T any](v *Visit, path string, rows []T, next api.NextPage) listed[T] {
-	asked, all := map[string]string{}, url.Values{}
+func newLogPage[T any](v *Request, path string, rows []T, next api.NextPage) logPage[T] {
+	params, filters := map[string]string{}, url.Values{}
 	for name := range v.Query {
-		if asked[name] = v.Query.Get(name); asked[name] != "" && name != "page_token" {
-			all.Set(name, asked[name])
+		if params[name] = v.Query.Get(name); params[name] != "" && name != "page_token" {
+			filters.Set(name, params[name])
 		}
 	}
-	return listed[T]{
-		Rows: rows, Next: v.next(path, next), First: !v.Query.Has("page_token"), Asked: asked, Save: strings.TrimSuffix(v.URL(path)+".csv?"+all.Encode(), "?"),
+	return logPage[T]{
+		Rows: rows, Next: v.nextPageURL(path, next), First: !v.Query.Has("page_token"), Asked: params, Save: strings.TrimSuffix(v.URL(path)+".csv?"+filters.Encode(), "?"),
 	}
 }
 
 // syncLogRow is a row of the sync log with who sent it.
 type syncLogRow struct {
 	api.SyncRow
-	Who doer
+	Who actorView
 }
 
-// sender returns who sent a request. What the organization calls its identity provider is in the row.
-func (v *Visit) sender(row *api.SyncRow, known map[string]doer) doer {
-	if directory.ByProvider(row.Actor) && row.Principal != directory.DefaultPrincipal {
-		return doer{Name: row.Principal}
+// lookupSender returns who sent a request. What the organization calls its identity provider is in the row.
+func (v *Request) lookupSender(row *api.SyncRow, cache map[string]actorView) actorView {
+	if directory.IsProviderActor(row.Actor) && row.Principal != directory.DefaultPrincipal {
+		return actorView{Name: row.Principal}
 	}
-	return v.actor(row.Actor, known)
+	return v.lookupActor(row.Actor, cache)
 }
 
-func syncLog(v *Visit) (any, error) {
-	log, err := askWith(v, api.Do.ListSyncLog, v.Query)
-	rows, known := make([]syncLogRow, len(log.Rows)), make(map[string]doer)
+func showSyncLog(v *Request) (any, error) {
+	log, err := runForm(v, api.Do.ListSyncLog, v.Query)
+	rows, cache := make([]syncLogRow, len(log.Rows)), make(map[string]actorView)
 	for i := range log.Rows {
-		rows[i] = syncLogRow{log.Rows[i], v.sender(&log.Rows[i], known)}
+		rows[i] = syncLogRow{log.Rows[i], v.lookupSender(&log.Rows[i], cache)}
 	}
-	shown := listOf(v, "/sync-log", rows, log.NextPage)
-	shown.Counts = log.Counts
-	return shown, err
+	page := newLogPage(v, "/sync-log", rows, log.NextPage)
+	page.Counts = log.Counts
+	return page, err
 }
 
-// oneRow is what syncRow shows.
-type oneRow struct {
+// syncRowData is what syncRow shows.
+type syncRowData struct {
 	syncLogRow
 	About    string             // address of the page of whom or what it is about; empty: there is none any more
 	Document string             // indented
@@ -101,42 +101,42 @@ type oneRow struct {
 	Answer   string             // that the identity provider would get, indented
 }
 
-func syncRow(v *Visit) (any, error) {
-	row, err := ask(v, api.Do.GetSyncRow, api.None{}, v.ID)
+func showSyncRow(v *Request) (any, error) {
+	row, err := runOp(v, api.Do.GetSyncRow, api.None{}, v.ID)
 	if err != nil {
 		return nil, err
 	}
-	organization, err := ask(v, api.Do.GetOrganization, api.None{})
-	return oneRow{syncLogRow: syncLogRow{row, v.sender(&row, make(map[string]doer))}, About: v.written(&row), Document: indented(row.Document), Curl: curlOf(row, organization.SCIMBase)}, err
+	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
+	return syncRowData{syncLogRow: syncLogRow{row, v.lookupSender(&row, make(map[string]actorView))}, About: v.syncResourceURL(&row), Document: indentJSON(row.Document), Curl: curlCommand(row, organization.SCIMBase)}, err
 }
 
-// written returns the address of the page of whom or what a request was about; empty: there is none any more.
-func (v *Visit) written(row *api.SyncRow) string {
+// syncResourceURL returns the address of the page of whom or what a request was about; empty: there is none any more.
+func (v *Request) syncResourceURL(row *api.SyncRow) string {
 	if row.Resource != "Group" {
-		return v.actor("user:"+row.ResourceID, make(map[string]doer)).URL
+		return v.lookupActor("user:"+row.ResourceID, make(map[string]actorView)).URL
 	}
-	groups, err := ask(v, api.Do.ListGroups, api.GroupQuery{Prefix: row.Name})
+	groups, err := runOp(v, api.Do.ListGroups, api.GroupQuery{Prefix: row.Name})
 	if err != nil || !slices.ContainsFunc(groups.Groups, func(g api.Group) bool { return g.ID == row.ResourceID }) {
 		return ""
 	}
 	return v.URL("/groups?prefix=" + url.QueryEscape(row.Name))
 }
 
-func replayRow(v *Visit) (Done, error) {
-	now, err := ask(v, api.Do.ReplaySyncRow, api.None{}, v.ID)
+func replayRow(v *Request) (Result, error) {
+	dryRun, err := runOp(v, api.Do.ReplaySyncRow, api.None{}, v.ID)
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	shown, err := syncRow(v)
+	data, err := showSyncRow(v)
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	row := shown.(oneRow)
-	row.Now, row.Answer = &now, indented(now.Body)
-	return Done{File: "sync-row", Once: row}, nil
+	row := data.(syncRowData)
+	row.Now, row.Answer = &dryRun, indentJSON(dryRun.Body)
+	return Result{File: "sync-row", Data: row}, nil
 }
 
-func indented(document json.RawMessage) string {
+func indentJSON(document json.RawMessage) string {
 	var text bytes.Buffer
 	if json.Indent(&text, document, "", "  ") != nil {
 		return ""
@@ -144,20 +144,20 @@ func indented(document json.RawMessage) string {
 	return text.String()
 }
 
-// curlOf writes a request for a command line, as far as the log has its text: a successful PATCH leaves what was stored, not what was sent.
-func curlOf(row api.SyncRow, base string) string {
-	sends := row.Method == http.MethodPost || row.Method == http.MethodPut || row.Method == http.MethodPatch && row.Outcome == "failed"
-	if base == "" || row.Resource == "" || sends && row.Document == nil || !sends && row.Method != http.MethodDelete {
+// curlCommand writes a request for a command line, as far as the log has its text: a successful PATCH leaves what was stored, not what was sent.
+func curlCommand(row api.SyncRow, base string) string {
+	hasBody := row.Method == http.MethodPost || row.Method == http.MethodPut || row.Method == http.MethodPatch && row.Outcome == "failed"
+	if base == "" || row.Resource == "" || hasBody && row.Document == nil || !hasBody && row.Method != http.MethodDelete {
 		return ""
 	}
-	quoted := func(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+	shellQuote := func(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 	address := base + "/" + row.Resource + "s"
 	if row.ResourceID != "" && row.Method != http.MethodPost {
 		address += "/" + row.ResourceID
 	}
-	command := "curl -X " + row.Method + " " + quoted(address) + ` -H "Authorization: Bearer $TOKEN"`
-	if sends {
-		command += " -H 'Content-Type: application/scim+json' -d " + quoted(string(row.Document))
+	command := "curl -X " + row.Method + " " + shellQuote(address) + ` -H "Authorization: Bearer $TOKEN"`
+	if hasBody {
+		command += " -H 'Content-Type: application/scim+json' -d " + shellQuote(string(row.Document))
 	}
 	return command
 }
@@ -168,16 +168,16 @@ type signInRow struct {
 	Why string
 }
 
-func signIns(v *Visit) (any, error) {
-	log, err := askWith(v, api.Do.ListSignIns, v.Query)
+func showSignIns(v *Request) (any, error) {
+	log, err := runForm(v, api.Do.ListSignIns, v.Query)
 	rows := make([]signInRow, len(log.Rows))
 	for i, row := range log.Rows {
 		rows[i] = signInRow{SignInRow: row}
 		if row.Reason != "" {
-			rows[i].Why = wordsOfReason(row.Exact)
+			rows[i].Why = explainRefusal(row.Exact)
 		}
 	}
-	shown := listOf(v, "/sign-ins", rows, log.NextPage)
-	shown.Oldest = log.Oldest
-	return shown, err
+	page := newLogPage(v, "/sign-ins", rows, log.NextPage)
+	page.Oldest = log.Oldest
+	return page, err
 }

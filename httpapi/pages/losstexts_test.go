@@ -10,7 +10,7 @@ import (
 // Why something was taken away is said in every language.
 func TestLosses_areTranslated(t *testing.T) {
 	for _, l := range ui.New().Languages()[1:] {
-		for _, text := range directory.LossTexts {
+		for _, text := range directory.LossFormats {
 			if !l.Has(text) {
 				t.Errorf("translations/%s has no %q", l.Code, text)
 			}

@@ -3,19 +3,19 @@ package pages
 import "domicile/internal/api"
 
 var movePages = []Page{
-	{Path: "/move", Title: "Hosting region", File: "move", Group: "Settings", For: api.Do.ConsentToMove, Call: api.Do.GetMove, Show: showMove, Acts: map[string]Act{
-		"consent": submit(api.Do.ConsentToMove, Done{Text: "You have consented to the move."}),
-		"cancel":  press(api.Do.CancelMove, Done{Text: "The move is cancelled."}),
+	{Path: "/move", Title: "Hosting region", File: "move", Group: "Settings", Requires: api.Do.ConsentToMove, APICall: api.Do.GetMove, Show: showMove, Actions: map[string]Action{
+		"consent": formAction(api.Do.ConsentToMove, Result{Text: "You have consented to the move."}),
+		"cancel":  buttonAction(api.Do.CancelMove, Result{Text: "The move is cancelled."}),
 	}},
 }
 
-// moveOf is what showMove shows.
-type moveOf struct {
+// moveData is what showMove shows.
+type moveData struct {
 	api.MoveStatus
 	MayConsent bool
 }
 
-func showMove(v *Visit) (any, error) {
-	move, err := ask(v, api.Do.GetMove, api.None{})
-	return moveOf{move, v.Caller.Authority != api.Operator}, err
+func showMove(v *Request) (any, error) {
+	move, err := runOp(v, api.Do.GetMove, api.None{})
+	return moveData{move, v.Caller.Authority != api.Operator}, err
 }

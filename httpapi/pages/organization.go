@@ -2,13 +2,13 @@ package pages
 
 import "slices"
 
-// OfOrganization are the pages about one organization, as the menu has them.
-var OfOrganization = slices.Concat(
+// OrganizationPages are the pages about one organization, as the menu has them.
+var OrganizationPages = slices.Concat(
 	overviewPages,
 	peoplePages,
 	teamPages,
 	groupPages,
-	rulePages,
+	mappingPages,
 	restorePages,
 	recoveryPages,
 	signInPages,

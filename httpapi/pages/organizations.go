@@ -6,9 +6,9 @@ import (
 	"domicile/internal/api"
 )
 
-var organizationPages = []Page{
-	{Path: "/organizations", Title: "Organizations", File: "organizations", For: api.Do.ListOrganizations, Show: organizations, Acts: map[string]Act{
-		"create": createOrganization, "suspend": askSuspend, "suspend-now": suspend, "resume": resume,
+var organizationListPages = []Page{
+	{Path: "/organizations", Title: "Organizations", File: "organizations", Requires: api.Do.ListOrganizations, Show: showOrganizations, Actions: map[string]Action{
+		"create": createOrganization, "suspend": confirmSuspend, "suspend-now": suspendOrganization, "resume": resumeOrganization,
 	}},
 }
 
@@ -19,39 +19,41 @@ type organizationList struct {
 	Next   string
 }
 
-func organizations(v *Visit) (any, error) {
-	page, err := askWith(v, api.Do.ListOrganizations, v.Query)
-	return organizationList{page, v.Query.Get("search"), v.next("/organizations", page.NextPage)}, err
+func showOrganizations(v *Request) (any, error) {
+	page, err := runForm(v, api.Do.ListOrganizations, v.Query)
+	return organizationList{page, v.Query.Get("search"), v.nextPageURL("/organizations", page.NextPage)}, err
 }
 
-func createOrganization(v *Visit) (Done, error) {
-	made, err := askWith(v, api.Do.CreateOrganization, v.Form)
-	return Done{Text: "%s was created.", About: []any{made.Name}, To: "/organizations"}, err
+func createOrganization(v *Request) (Result, error) {
+	created, err := runForm(v, api.Do.CreateOrganization, v.Form)
+	return Result{Text: "%s was created.", Args: []any{created.Name}, Redirect: "/organizations"}, err
 }
 
-// within is the visit of a page about the organization that a form names.
-func within(v *Visit) *Visit {
-	one := *v
-	one.Organization = Organization{ID: v.Form.Get("id")}
-	return &one
+// withFormOrganization is the visit of a page about the organization that a form names.
+func withFormOrganization(v *Request) *Request {
+	scoped := *v
+	scoped.Organization = Organization{ID: v.Form.Get("id")}
+	return &scoped
 }
 
-func askSuspend(v *Visit) (Done, error) {
-	preview, err := previewOf(within(v), api.SignInTrial{Suspended: true})
-	return Done{File: "question", Once: question{
+func confirmSuspend(v *Request) (Result, error) {
+	preview, err := previewSignInChange(withFormOrganization(v), api.SignInTrial{Suspended: true})
+	return Result{File: "question", Data: confirmPrompt{
 		Title: "Suspend %s?", About: v.Form.Get("name"),
 		Text:    "Everybody will be signed out of all applications. Only owners will be able to sign in, and only to the console. Directory sync continues. You can lift the suspension at any time.",
 		Preview: preview, Do: "suspend-now", Hidden: []Value{{"id", v.Form.Get("id")}}, Button: "Suspend",
 	}}, err
 }
 
-func suspend(v *Visit) (Done, error) { return setSuspended(v, "true", "%s was suspended.") }
+func suspendOrganization(v *Request) (Result, error) {
+	return setSuspended(v, "true", "%s was suspended.")
+}
 
-func resume(v *Visit) (Done, error) {
+func resumeOrganization(v *Request) (Result, error) {
 	return setSuspended(v, "false", "%s is no longer suspended. Everybody can sign in again.")
 }
 
-func setSuspended(v *Visit, to, said string) (Done, error) {
-	changed, err := askWith(within(v), api.Do.UpdateOrganization, url.Values{"suspended": {to}})
-	return Done{Text: said, About: []any{changed.Name}}, err
+func setSuspended(v *Request, value, message string) (Result, error) {
+	updated, err := runForm(withFormOrganization(v), api.Do.UpdateOrganization, url.Values{"suspended": {value}})
+	return Result{Text: message, Args: []any{updated.Name}}, err
 }

@@ -11,11 +11,11 @@ import (
 )
 
 var overviewPages = []Page{
-	{Path: "", Title: "Overview", File: "overview", For: api.Do.ListUsers, Call: api.Do.GetOrganization, Show: overview},
+	{Path: "", Title: "Overview", File: "overview", Requires: api.Do.ListUsers, APICall: api.Do.GetOrganization, Show: showOverview},
 }
 
-// overviewOf is what overview shows: the way to an organization that is set up, and how it is, as far as the visitor may know.
-type overviewOf struct {
+// overviewData is what overview shows: the way to an organization that is set up, and how it is, as far as the visitor may know.
+type overviewData struct {
 	Steps    []Step
 	Warnings []Warning
 	Health   []Health
@@ -47,43 +47,43 @@ type Health struct {
 }
 
 // Ready reports whether all is done.
-func (o overviewOf) Ready() bool {
+func (o overviewData) Ready() bool {
 	return o.All && !slices.ContainsFunc(o.Steps, func(s Step) bool { return !s.Done })
 }
 
-func overview(v *Visit) (any, error) {
-	shown := overviewOf{All: api.Do.GetOrganization.May(v.Caller)}
-	if api.Do.ListSyncLog.May(v.Caller) {
-		for _, look := range []func(*Visit) error{shown.signIn, shown.sync, shown.trouble} {
-			if err := look(v); err != nil {
+func showOverview(v *Request) (any, error) {
+	data := overviewData{All: api.Do.GetOrganization.Allows(v.Caller)}
+	if api.Do.ListSyncLog.Allows(v.Caller) {
+		for _, check := range []func(*Request) error{data.checkSignIn, data.checkDirectorySync, data.checkAlerts} {
+			if err := check(v); err != nil {
 				return nil, err
 			}
 		}
 	}
-	access, err := ask(v, api.Do.GetAccess, api.None{})
+	access, err := runOp(v, api.Do.GetAccess, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	shown.Steps = append(shown.Steps, Step{
+	data.Steps = append(data.Steps, Step{
 		"Map groups to teams and roles", "Groups of your identity provider determine teams and roles.", access.Version > 0, v.URL("/rules"),
 	})
-	return shown, nil
+	return data, nil
 }
 
-func (o *overviewOf) signIn(v *Visit) error {
-	organization, err := ask(v, api.Do.GetOrganization, api.None{})
+func (o *overviewData) checkSignIn(v *Request) error {
+	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
 	if err != nil {
 		return err
 	}
-	domains, err := ask(v, api.Do.ListDomains, api.None{})
+	domains, err := runOp(v, api.Do.ListDomains, api.None{})
 	if err != nil {
 		return err
 	}
-	connections, err := connectionsOf(v)
+	connections, err := loadConnections(v)
 	if err != nil {
 		return err
 	}
-	connected := slices.ContainsFunc(connections, func(c shownConnection) bool { return c.Enabled })
+	connected := slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled })
 	o.Steps = append(o.Steps,
 		Step{
 			"Verify a domain", "People with an address in your domain are sent to your identity provider.",
@@ -95,67 +95,67 @@ func (o *overviewOf) signIn(v *Visit) error {
 			len(organization.BreakGlass) > 0, v.URL("/settings") + "#break_glass",
 		})
 	for _, c := range connections {
-		o.connection(v, &c)
+		o.checkConnection(v, &c)
 	}
-	if err := o.requests(v); err != nil {
+	if err := o.checkConnectionRequests(v); err != nil {
 		return err
 	}
-	alone, err := ownersNeedProvider(v, organization)
+	needProvider, err := ownersNeedProvider(v, organization)
 	switch {
 	case err != nil:
 		return err
-	case !connected || !alone:
+	case !connected || !needProvider:
 	case len(organization.BreakGlass) > 0:
 		o.warn("If your identity provider fails, nobody can sign in: the emergency address is not set up yet.", v.URL("/sign-in"))
 	default:
 		o.warn("If your identity provider fails, no owner can sign in. Add an emergency address.", v.URL("/settings")+"#break_glass")
 	}
-	return o.signIns(v, connections)
+	return o.checkSignInHealth(v, connections)
 }
 
-// connection warns of what is wrong with one, or still missing.
-func (o *overviewOf) connection(v *Visit, c *shownConnection) {
-	at := v.URL("/sign-in")
+// checkConnection warns of what is wrong with one, or still missing.
+func (o *overviewData) checkConnection(v *Request, c *connectionDetails) {
+	pageURL := v.URL("/sign-in")
 	if c.Enabled && c.EndsSoon() {
-		o.warn("The client secret of your identity provider expires soon. Replace it, or nobody will be able to sign in.", at)
+		o.warn("The client secret of your identity provider expires soon. Replace it, or nobody will be able to sign in.", pageURL)
 	}
 	if c.AlgorithmOffered != "" {
-		o.warn("Your identity provider uses a new signing algorithm, so sign-ins are refused until you accept it.", at)
+		o.warn("Your identity provider uses a new signing algorithm, so sign-ins are refused until you accept it.", pageURL)
 	}
 	if c.Refused {
-		o.Warnings = append(o.Warnings, Warning{"%s rejects the new client secret. Replace it before the old one expires.", c.Name, at})
+		o.Warnings = append(o.Warnings, Warning{"%s rejects the new client secret. Replace it before the old one expires.", c.Name, pageURL})
 	}
 	if c.Unused() {
-		o.Warnings = append(o.Warnings, Warning{"Nobody has signed in through %s yet. Test the connection.", c.Name, at})
+		o.Warnings = append(o.Warnings, Warning{"Nobody has signed in through %s yet. Test the connection.", c.Name, pageURL})
 	}
 }
 
-// requests says where the operator has answered, and somebody has to go on.
-func (o *overviewOf) requests(v *Visit) error {
-	requests, err := underWay(v)
+// checkConnectionRequests says where the operator has answered, and somebody has to go on.
+func (o *overviewData) checkConnectionRequests(v *Request) error {
+	requests, err := pendingRequests(v)
 	for _, r := range requests {
-		switch at := v.URL("/requests/" + r.ID); r.State {
+		switch pageURL := v.URL("/requests/" + r.ID); r.State {
 		case "changes_requested":
-			o.Warnings = append(o.Warnings, Warning{"The operator has requested changes to your request for %s.", r.Name, at})
+			o.Warnings = append(o.Warnings, Warning{"The operator has requested changes to your request for %s.", r.Name, pageURL})
 		case "approved":
-			o.Warnings = append(o.Warnings, Warning{"Your request for %s was approved. Enable the connection.", r.Name, at})
+			o.Warnings = append(o.Warnings, Warning{"Your request for %s was approved. Enable the connection.", r.Name, pageURL})
 		}
 	}
 	return err
 }
 
-// trouble warns of what else an owner has a mail about.
-func (o *overviewOf) trouble(v *Visit) error {
-	losses, err := ask(v, api.Do.ListLosses, api.Paging{PageSize: 1})
+// checkAlerts warns of what else an owner has a mail about.
+func (o *overviewData) checkAlerts(v *Request) error {
+	losses, err := runOp(v, api.Do.ListLosses, api.Paging{PageSize: 1})
 	if err != nil {
 		return err
 	}
 	for _, loss := range losses.Losses {
-		if loss.Much && loss.Restored == 0 && lately(&loss.Last) != nil {
+		if loss.Much && loss.Restored == 0 && withinLastDay(&loss.Last) != nil {
 			o.warn("Many people have lost access. If this was a mistake, you can restore it.", v.URL("/restore/"+loss.ID))
 		}
 	}
-	webhooks, err := ask(v, api.Do.ListWebhooks, api.None{})
+	webhooks, err := runOp(v, api.Do.ListWebhooks, api.None{})
 	for _, webhook := range webhooks.Webhooks {
 		if webhook.Failing != nil && (!webhook.Paused || webhook.Gone != nil) {
 			o.warn("A webhook is failing.", v.URL("/webhooks/"+webhook.ID))
@@ -164,66 +164,66 @@ func (o *overviewOf) trouble(v *Visit) error {
 	return err
 }
 
-func (o *overviewOf) warn(text, url string) {
+func (o *overviewData) warn(text, url string) {
 	o.Warnings = append(o.Warnings, Warning{Text: text, URL: url})
 }
 
 // ownersNeedProvider reports whether everybody who may repair sign-in depends on the identity provider to get in.
-func ownersNeedProvider(v *Visit, organization api.Organization) (bool, error) {
+func ownersNeedProvider(v *Request, organization api.Organization) (bool, error) {
 	addresses := organization.BreakGlass
 	if organization.Root != nil {
 		addresses = append(addresses, organization.Root.Email)
 	}
-	known, err := emergencyAddresses(v, addresses)
-	if err != nil || slices.ContainsFunc(known, func(a emergencyAddress) bool { return a.Ready || !a.Known }) {
+	known, err := loadBreakGlassAddresses(v, addresses)
+	if err != nil || slices.ContainsFunc(known, func(a breakGlassAddress) bool { return a.Ready || !a.Known }) {
 		return false, err
 	}
-	owners, err := ask(v, api.Do.ListUsers, api.UserQuery{Role: "owner", Paging: api.Paging{PageSize: 200}})
+	owners, err := runOp(v, api.Do.ListUsers, api.UserQuery{Role: "owner", Paging: api.Paging{PageSize: 200}})
 	return !slices.ContainsFunc(owners.Users, func(u api.User) bool { return u.Active && u.Source == "invited" && !organization.SignIn.RequireSSO }), err
 }
 
-// signIns says when somebody last signed in. Something is wrong with a connection when the last person who tried it was refused for a reason that
+// checkSignInHealth says when somebody last signed in. Something is wrong with a connection when the last person who tried it was refused for a reason that
 // somebody has to fix.
-func (o *overviewOf) signIns(v *Visit, connections []shownConnection) error {
+func (o *overviewData) checkSignInHealth(v *Request, connections []connectionDetails) error {
 	health := Health{Title: "Sign-ins", URL: v.URL("/sign-ins")}
-	good, err := ask(v, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
+	succeeded, err := runOp(v, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
 	if err != nil {
 		return err
 	}
-	bad, err := ask(v, api.Do.ListSignIns, api.SignInQuery{Outcome: "refused", Paging: api.Paging{PageSize: 200}})
+	refused, err := runOp(v, api.Do.ListSignIns, api.SignInQuery{Outcome: "refused", Paging: api.Paging{PageSize: 200}})
 	if err != nil {
 		return err
 	}
-	if len(good.Rows) > 0 {
-		health.Last = &good.Rows[0].At
+	if len(succeeded.Rows) > 0 {
+		health.Last = &succeeded.Rows[0].At
 	}
 	for _, c := range connections {
-		at := slices.IndexFunc(bad.Rows, func(row api.SignInRow) bool { return row.Connection == c.ID && !passing(row.Exact) })
-		if !c.Enabled || at < 0 || c.Last != nil && !c.Last.Before(bad.Rows[at].At) || lately(&bad.Rows[at].At) == nil {
+		i := slices.IndexFunc(refused.Rows, func(row api.SignInRow) bool { return row.Connection == c.ID && !isTransientRefusal(row.Exact) })
+		if !c.Enabled || i < 0 || c.Last != nil && !c.Last.Before(refused.Rows[i].At) || withinLastDay(&refused.Rows[i].At) == nil {
 			continue
 		}
-		if row := &bad.Rows[at]; health.Wrong == nil || row.At.After(*health.Wrong) {
-			health.Wrong, health.Why = &row.At, v.Language.Text(wordsOfReason(row.Exact))
+		if row := &refused.Rows[i]; health.Wrong == nil || row.At.After(*health.Wrong) {
+			health.Wrong, health.Why = &row.At, v.Language.Text(explainRefusal(row.Exact))
 		}
 	}
 	o.Health = append(o.Health, health)
 	return nil
 }
 
-// lately returns a time unless it is more than a day ago.
-func lately(at *time.Time) *time.Time {
-	if at == nil || time.Since(*at) > 24*time.Hour {
+// withinLastDay returns a time unless it is more than a day ago.
+func withinLastDay(t *time.Time) *time.Time {
+	if t == nil || time.Since(*t) > 24*time.Hour {
 		return nil
 	}
-	return at
+	return t
 }
 
-func (o *overviewOf) sync(v *Visit) error {
-	shown, err := directorySync(v)
+func (o *overviewData) checkDirectorySync(v *Request) error {
+	data, err := showDirectorySync(v)
 	if err != nil {
 		return err
 	}
-	sync := shown.(syncOf)
+	sync := data.(directorySyncData)
 	o.Steps = append(o.Steps, Step{
 		"Sync people and groups", "Your identity provider adds new people, and removes those who leave.", sync.LastUsed != nil, v.URL("/directory-sync"),
 	})
@@ -234,33 +234,33 @@ func (o *overviewOf) sync(v *Visit) error {
 		return nil
 	}
 	health := Health{Title: "Directory sync", URL: v.URL("/sync-log"), Last: sync.LastUsed}
-	failure, err := lastingFailure(v)
+	failure, err := findUnresolvedSyncFailure(v)
 	if failure != nil {
-		health.Wrong, health.Why = &failure.At, ui.Sentence(v.Language.Translate(directory.StoredError(0, "", failure.Detail).Message()))
+		health.Wrong, health.Why = &failure.At, ui.ToSentence(v.Language.Translate(directory.StoredError(0, "", failure.Detail).Message()))
 	}
 	o.Health = append(o.Health, health)
 	return err
 }
 
-// lastingFailure finds the newest failure of directory sync within a day after which nothing succeeded about the same person or group; nil:
+// findUnresolvedSyncFailure finds the newest failure of directory sync within a day after which nothing succeeded about the same person or group; nil:
 // there is none.
-func lastingFailure(v *Visit) (*api.SyncRow, error) {
-	failed, err := ask(v, api.Do.ListSyncLog, api.SyncQuery{Outcome: "failed", Paging: api.Paging{PageSize: 10}})
+func findUnresolvedSyncFailure(v *Request) (*api.SyncRow, error) {
+	failed, err := runOp(v, api.Do.ListSyncLog, api.SyncQuery{Outcome: "failed", Paging: api.Paging{PageSize: 10}})
 	if err != nil {
 		return nil, err
 	}
 	for i := range failed.Rows {
 		row := &failed.Rows[i]
-		if lately(&row.At) == nil {
+		if withinLastDay(&row.At) == nil {
 			break
 		}
-		same := api.SyncQuery{Paging: api.Paging{PageSize: 10}}
-		if about := cmp.Or(row.ResourceID, row.Name); row.Resource == "Group" {
-			same.Group = about
+		query := api.SyncQuery{Paging: api.Paging{PageSize: 10}}
+		if resource := cmp.Or(row.ResourceID, row.Name); row.Resource == "Group" {
+			query.Group = resource
 		} else {
-			same.User = about
+			query.User = resource
 		}
-		later, err := ask(v, api.Do.ListSyncLog, same)
+		later, err := runOp(v, api.Do.ListSyncLog, query)
 		if err != nil {
 			return nil, err
 		}

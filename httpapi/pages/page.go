@@ -20,54 +20,54 @@ import (
 
 // Page is one page of the console.
 type Page struct {
-	Path  string // below the address of its organization, or of the region
-	Title string // in English, as of the catalogue of texts
-	File  string // of its template, see ui.Console
-	Group string // of the menu that lists it; noMenu: none does
-	For   Right  // a visitor who may run this operation sees the page
-	Call  Right  // the operation of the API that says the same, where it is another one
-	Show  func(*Visit) (any, error)
-	Acts  map[string]Act // what its buttons do, each by its value of the field "do"
+	Path     string    // below the address of its organization, or of the region
+	Title    string    // in English, as of the catalogue of texts
+	File     string    // of its template, see ui.Console
+	Group    string    // of the menu that lists it; noMenu: none does
+	Requires Operation // a visitor who may run this operation sees the page
+	APICall  Operation // the operation of the API that says the same, where it is another one
+	Show     func(*Request) (any, error)
+	Actions  map[string]Action // what its buttons do, each by its value of the field "do"
 
-	Save func(*Visit) (api.Download, error) // what it lists as a file, at its path with .csv; nil: there is none
+	Download func(*Request) (api.Download, error) // what it lists as a file, at its path with .csv; nil: there is none
 
-	CallsOut bool // some of them ask identity providers or DNS, which an organization may only so often
+	CallsExternalHost bool // some of them ask identity providers or DNS, which an organization may only so often
 }
 
-// Right is an operation: it knows who may run it, and where it is.
-type Right interface {
-	May(api.Caller) bool
-	Address(organization, id string) string
+// Operation is an operation: it knows who may run it, and where it is.
+type Operation interface {
+	Allows(api.Caller) bool
+	Endpoint(organization, id string) string
 }
 
-// Act does what a form asks for. It returns a *directory.Error where something has to be corrected.
-type Act func(*Visit) (Done, error)
+// Action does what a form asks for. It returns a *directory.Error where something has to be corrected.
+type Action func(*Request) (Result, error)
 
-// Done is the result of a form.
-type Done struct {
-	Text  string // what to tell, in English, as of the catalogue of texts
-	About []any  // values in it; a Saying is told in the reader's language, too
-	To    string // path of the next page, as of Page.Path; empty: the same one again
-	Undo  string // path of the page that takes it back; empty: none does
-	There string // path of the page of what stands in the way of a refused form; empty: there is none
-	Once  any    // shown in place of another page, once: what the template gets as its data
-	File  string // and the template
-	Made  bool   // the form made what is shown: when the browser sends it again to show the page again, nothing more is to be made
-	Trial *Trial // a test of sign-in that begins at the identity provider
+// Result is the result of a form.
+type Result struct {
+	Text         string           // what to tell, in English, as of the catalogue of texts
+	Args         []any            // values in it; a Saying is told in the reader's language, too
+	Redirect     string           // path of the next page, as of Page.Path; empty: the same one again
+	UndoPath     string           // path of the page that takes it back; empty: none does
+	ConflictPath string           // path of the page of what stands in the way of a refused form; empty: there is none
+	Data         any              // shown in place of another page, once: what the template gets as its data
+	File         string           // and the template
+	Created      bool             // the form made what is shown: when the browser sends it again to show the page again, nothing more is to be made
+	TestSignIn   *TestSignInSetup // a test of sign-in that begins at the identity provider
 }
 
-// Saying is what the API says in English.
-type Saying string
+// APIMessage is what the API says in English.
+type APIMessage string
 
-// Trial is a sign-in that is only a test: a throw-away ledger, and the connection that is in force there.
-type Trial struct {
-	Ledger     *connection.Trial
-	Of         string // id of the request or connection that is tested
+// TestSignInSetup is a sign-in that is only a test: a throw-away ledger, and the connection that is in force there.
+type TestSignInSetup struct {
+	Ledger     *connection.Sandbox
+	TargetID   string // id of the request or connection that is tested
 	Connection string
 }
 
-// Visit is somebody's request for a page.
-type Visit struct {
+// Request is somebody's request for a page.
+type Request struct {
 	context.Context
 	Console      *admin.Service
 	Caller       api.Caller
@@ -88,7 +88,7 @@ type Organization struct {
 }
 
 // URL returns the address of a page.
-func (v *Visit) URL(path string) string { return Root(v.Organization.Slug) + path }
+func (v *Request) URL(path string) string { return Root(v.Organization.Slug) + path }
 
 // Root returns the address below which an organization's pages are, or those of the region.
 func Root(slug string) string {
@@ -98,64 +98,64 @@ func Root(slug string) string {
 	return "/console/" + url.PathEscape(slug)
 }
 
-// CallOf returns the call of the API that says the same as a page, with the address of the region.
-func (v *Visit) CallOf(page *Page, region string) string {
-	call := page.For
-	if page.Call != nil {
-		call = page.Call
+// APIEndpoint returns the call of the API that says the same as a page, with the address of the region.
+func (v *Request) APIEndpoint(page *Page, regionURL string) string {
+	op := page.Requires
+	if page.APICall != nil {
+		op = page.APICall
 	}
-	method, path, _ := strings.Cut(call.Address(v.Organization.ID, v.ID), " ")
-	return method + " " + region + path
+	method, path, _ := strings.Cut(op.Endpoint(v.Organization.ID, v.ID), " ")
+	return method + " " + regionURL + path
 }
 
-// At says who asks, and what about: the organization of the page, and what ids name within it.
-func (v *Visit) At(ids ...string) api.At {
-	at := api.At{Caller: v.Caller, Organization: v.Organization.ID}
-	for i, id := range []*string{&at.ID, &at.Below} {
+// NewCall says who asks, and what about: the organization of the page, and what ids name within it.
+func (v *Request) NewCall(ids ...string) api.Call {
+	call := api.Call{Caller: v.Caller, Organization: v.Organization.ID}
+	for i, id := range []*string{&call.ID, &call.ChildID} {
 		if i < len(ids) {
 			*id = ids[i]
 		}
 	}
-	return at
+	return call
 }
 
-// ask runs an operation about the organization of the page, and about what ids name within it.
-func ask[In, Out any](v *Visit, o api.Operation[In, Out], in In, ids ...string) (Out, error) {
-	return api.Run(v, v.Console, o, v.At(ids...), in)
+// runOp runs an operation about the organization of the page, and about what ids name within it.
+func runOp[In, Out any](v *Request, o api.Operation[In, Out], in In, ids ...string) (Out, error) {
+	return api.Run(v, v.Console, o, v.NewCall(ids...), in)
 }
 
-// askWith is ask with what a form or a query says, by the names of the API. An operation that changes only what it is told hears of the visitor's
+// runForm is ask with what a form or a query says, by the names of the API. An operation that changes only what it is told hears of the visitor's
 // form only what they touched.
-func askWith[In, Out any](v *Visit, o api.Operation[In, Out], said url.Values, ids ...string) (out Out, err error) {
-	_, isPatch := any(*new(In)).(interface{ Whole() any })
-	if isPatch && reflect.ValueOf(said).Pointer() == reflect.ValueOf(v.Form).Pointer() {
-		said = v.touched(said)
+func runForm[In, Out any](v *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
+	_, isPatch := any(*new(In)).(interface{ ZeroValue() any })
+	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(v.Form).Pointer() {
+		values = v.editedFields(values)
 	}
-	in, err := openapi.ReadForm[In](said)
+	in, err := openapi.ReadForm[In](values)
 	if err != nil {
 		return out, err
 	}
-	return ask(v, o, in, ids...)
+	return runOp(v, o, in, ids...)
 }
 
-// press is a button that runs an operation without input, and tells done. The ids of the operation are that of the page, if it has one, and
+// buttonAction is a button that runs an operation without input, and tells done. The ids of the operation are that of the page, if it has one, and
 // then the values of these fields of the form.
-func press[Out any](o api.Operation[api.None, Out], done Done, fields ...string) Act {
-	return func(v *Visit) (Done, error) {
-		_, err := ask(v, o, api.None{}, v.ids(fields)...)
-		return done, err
+func buttonAction[Out any](o api.Operation[api.None, Out], result Result, fields ...string) Action {
+	return func(v *Request) (Result, error) {
+		_, err := runOp(v, o, api.None{}, v.resourceIDs(fields)...)
+		return result, err
 	}
 }
 
-// submit is press for an operation whose input is the form.
-func submit[In, Out any](o api.Operation[In, Out], done Done, fields ...string) Act {
-	return func(v *Visit) (Done, error) {
-		_, err := askWith(v, o, v.Form, v.ids(fields)...)
-		return done, err
+// formAction is press for an operation whose input is the form.
+func formAction[In, Out any](o api.Operation[In, Out], result Result, fields ...string) Action {
+	return func(v *Request) (Result, error) {
+		_, err := runForm(v, o, v.Form, v.resourceIDs(fields)...)
+		return result, err
 	}
 }
 
-func (v *Visit) ids(fields []string) []string {
+func (v *Request) resourceIDs(fields []string) []string {
 	ids := collections.Map(fields, v.Form.Get)
 	if v.ID != "" {
 		return slices.Insert(ids, 0, v.ID)
@@ -163,17 +163,17 @@ func (v *Visit) ids(fields []string) []string {
 	return ids
 }
 
-// touched returns what a form says without the fields that the visitor left as they were.
-func (v *Visit) touched(said url.Values) url.Values {
-	touched := maps.Clone(said)
+// editedFields returns what a form says without the fields that the visitor left as they were.
+func (v *Request) editedFields(values url.Values) url.Values {
+	edited := maps.Clone(values)
 	for _, field := range v.Untouched {
-		delete(touched, field)
+		delete(edited, field)
 	}
-	return touched
+	return edited
 }
 
-// next returns the address of the next page of a list: this one, from another row on. Empty: there is none.
-func (v *Visit) next(path string, page api.NextPage) string {
+// nextPageURL returns the address of the next page of a list: this one, from another row on. Empty: there is none.
+func (v *Request) nextPageURL(path string, page api.NextPage) string {
 	if page.NextPageToken == "" {
 		return ""
 	}
@@ -185,35 +185,35 @@ func (v *Visit) next(path string, page api.NextPage) string {
 	return v.URL(path) + "?" + query.Encode()
 }
 
-// doer is an actor as pages show it: a person with a name and a link, or else a kind of actor.
-type doer struct{ Name, URL, Kind string }
+// actorView is an actor as pages show it: a person with a name and a link, or else a kind of actor.
+type actorView struct{ Name, URL, Kind string }
 
-// actor finds out who did something. Names are asked for once.
-func (v *Visit) actor(actor string, known map[string]doer) doer {
-	who, asked := known[actor]
-	if asked {
-		return who
+// lookupActor finds out who did something. Names are asked for once.
+func (v *Request) lookupActor(actor string, cache map[string]actorView) actorView {
+	view, ok := cache[actor]
+	if ok {
+		return view
 	}
-	who = doerOf(actor)
-	if id, isPerson := strings.CutPrefix(actor, "user:"); isPerson {
-		if user, err := ask(v, api.Do.GetUser, api.None{}, id); err == nil {
-			who = doer{Name: cmp.Or(user.DisplayName, user.UserName), URL: v.URL("/people/" + id)}
+	view = newActorView(actor)
+	if id, isUser := strings.CutPrefix(actor, "user:"); isUser {
+		if user, err := runOp(v, api.Do.GetUser, api.None{}, id); err == nil {
+			view = actorView{Name: cmp.Or(user.DisplayName, user.UserName), URL: v.URL("/people/" + id)}
 		}
 	}
-	known[actor] = who
-	return who
+	cache[actor] = view
+	return view
 }
 
-// doerOf describes an actor without a name. A deleted person has only an id.
-func doerOf(actor string) doer {
+// newActorView describes an actor without a name. A deleted person has only an id.
+func newActorView(actor string) actorView {
 	kind, id, _ := strings.Cut(actor, ":")
 	switch {
-	case directory.ByProvider(actor):
-		return doer{Kind: "provider"}
+	case directory.IsProviderActor(actor):
+		return actorView{Kind: "provider"}
 	case kind == "user":
-		return doer{Name: id}
+		return actorView{Name: id}
 	}
-	return doer{Kind: kind}
+	return actorView{Kind: kind}
 }
 
 // noMenu is the group of pages that the menu leaves out.
@@ -222,44 +222,44 @@ const noMenu = "-"
 // Home returns the address of the first page of the menu that somebody may open; "/" where there is none.
 func Home(all []Page, caller api.Caller, slug string) string {
 	for i := range all {
-		if all[i].Group != noMenu && all[i].For.May(caller) {
+		if all[i].Group != noMenu && all[i].Requires.Allows(caller) {
 			return Root(slug) + all[i].Path
 		}
 	}
 	return "/"
 }
 
-// Closed returns whether somebody may not open the page at a path; nil where they may open all.
-func Closed(all []Page, caller api.Caller, slug string) func(path string) bool {
-	if !slices.ContainsFunc(all, func(page Page) bool { return !page.For.May(caller) }) {
+// ForbiddenFunc returns whether somebody may not open the page at a path; nil where they may open all.
+func ForbiddenFunc(all []Page, caller api.Caller, slug string) func(path string) bool {
+	if !slices.ContainsFunc(all, func(page Page) bool { return !page.Requires.Allows(caller) }) {
 		return nil
 	}
 	return func(path string) bool {
-		below, ours := strings.CutPrefix(path, Root(slug))
-		return ours && slices.ContainsFunc(all, func(page Page) bool { return page.at(below) && !page.For.May(caller) })
+		relative, ok := strings.CutPrefix(path, Root(slug))
+		return ok && slices.ContainsFunc(all, func(page Page) bool { return page.matches(relative) && !page.Requires.Allows(caller) })
 	}
 }
 
-// at reports whether a page is at a path.
-func (p *Page) at(path string) bool {
-	before, _, about := strings.Cut(p.Path, ":id")
-	id, below := strings.CutPrefix(path, before)
-	return path == p.Path || about && below && id != "" && !strings.Contains(id, "/")
+// matches reports whether a page is at a path.
+func (p *Page) matches(path string) bool {
+	prefix, _, hasID := strings.Cut(p.Path, ":id")
+	id, hasPrefix := strings.CutPrefix(path, prefix)
+	return path == p.Path || hasID && hasPrefix && id != "" && !strings.Contains(id, "/")
 }
 
 // Menu lists the pages that the visitor may see.
-func (v *Visit) Menu(all []Page, current *Page) []ui.Menu {
+func (v *Request) Menu(all []Page, current *Page) []ui.Menu {
 	var menu []ui.Menu
 	for i := range all {
 		page := &all[i]
-		if page.Group == noMenu || !page.For.May(v.Caller) {
+		if page.Group == noMenu || !page.Requires.Allows(v.Caller) {
 			continue
 		}
-		at := slices.IndexFunc(menu, func(m ui.Menu) bool { return m.Title == page.Group })
-		if at < 0 {
-			menu, at = append(menu, ui.Menu{Title: page.Group}), len(menu)
+		index := slices.IndexFunc(menu, func(m ui.Menu) bool { return m.Title == page.Group })
+		if index < 0 {
+			menu, index = append(menu, ui.Menu{Title: page.Group}), len(menu)
 		}
-		menu[at].Items = append(menu[at].Items, ui.MenuItem{Title: page.Title, URL: v.URL(page.Path), Current: page == current})
+		menu[index].Items = append(menu[index].Items, ui.MenuItem{Title: page.Title, URL: v.URL(page.Path), Current: page == current})
 	}
 	return menu
 }

@@ -11,20 +11,20 @@ import (
 )
 
 var peoplePages = []Page{
-	{Path: "/people", Title: "People", File: "people", Group: "Access", For: api.Do.ListUsers, Show: people, Acts: map[string]Act{
-		"invite": ownersOnlyIfSure(invite), "hand-over": ticked("ids", sure(handOver, convertPeople("scim"))), "take": convertPeople("invited"),
+	{Path: "/people", Title: "People", File: "people", Group: "Access", Requires: api.Do.ListUsers, Show: showPeople, Actions: map[string]Action{
+		"invite": confirmIfOwner(inviteUser), "hand-over": requireSelection("ids", withConfirmation(handOverPrompt, convertPeople("scim"))), "take": convertPeople("invited"),
 	}},
-	{Path: "/user-names", Title: "User names", File: "usernames", Group: noMenu, For: api.Do.RenameUsers, Show: userNames, Acts: map[string]Act{
-		"rename": renameEverybody,
+	{Path: "/user-names", Title: "User names", File: "usernames", Group: noMenu, Requires: api.Do.RenameUsers, Show: showRenamePreview, Actions: map[string]Action{
+		"rename": renameAllUsers,
 	}},
-	{Path: "/people/:id", Title: "Person", File: "person", Group: noMenu, For: api.Do.GetUser, Show: person, Acts: map[string]Act{
-		"save":     submit(api.Do.UpdateUser, Done{Text: "The person was updated."}),
-		"activate": submit(api.Do.UpdateUser, Done{Text: "The person was activated."}),
-		"reinvite": submit(api.Do.SendInvitation, Done{Text: "The invitation was sent again."}),
-		"give":     ownersOnlyIfSure(giveRole),
-		"take":     press(api.Do.TakeRole, Done{Text: "The role was removed."}, "role"),
+	{Path: "/people/:id", Title: "Person", File: "person", Group: noMenu, Requires: api.Do.GetUser, Show: showPerson, Actions: map[string]Action{
+		"save":     formAction(api.Do.UpdateUser, Result{Text: "The person was updated."}),
+		"activate": formAction(api.Do.UpdateUser, Result{Text: "The person was activated."}),
+		"reinvite": formAction(api.Do.SendInvitation, Result{Text: "The invitation was sent again."}),
+		"give":     confirmIfOwner(assignRole),
+		"take":     buttonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
 		"delete":   deletePerson,
-		"sign-out": press(api.Do.EndUserSessions, Done{Text: "All of their sessions have ended."}),
+		"sign-out": buttonAction(api.Do.EndUserSessions, Result{Text: "All of their sessions have ended."}),
 	}},
 }
 
@@ -42,99 +42,99 @@ type peopleList struct {
 // Asked returns what is searched for in one field.
 func (l peopleList) Asked(field string) string { return l.Query.Get(field) }
 
-// roles lists those that people can be given, the highest first, then the region's own. Everybody is a member anyway.
-func (v *Visit) roles() ([]string, error) {
-	own, err := ask(v, api.Do.ListRolesToGive, api.None{})
+// assignableRoles lists those that people can be given, the highest first, then the region's own. Everybody is a member anyway.
+func (v *Request) assignableRoles() ([]string, error) {
+	custom, err := runOp(v, api.Do.ListRolesToGive, api.None{})
 	all := []string{"owner", "administrator"}
-	for _, role := range own.Roles {
+	for _, role := range custom.Roles {
 		all = append(all, role.ID)
 	}
 	return all, err
 }
 
-func people(v *Visit) (any, error) {
-	shown := peopleList{Query: v.Query}
-	roles, err := v.roles()
+func showPeople(v *Request) (any, error) {
+	data := peopleList{Query: v.Query}
+	roles, err := v.assignableRoles()
 	if err != nil {
 		return nil, err
 	}
-	shown.Roles = append(roles, "member")
-	teams, err := ask(v, api.Do.ListTeams, api.TeamQuery{Names: true, Paging: api.Paging{PageSize: 200}})
+	data.Roles = append(roles, "member")
+	teams, err := runOp(v, api.Do.ListTeams, api.TeamQuery{Names: true, Paging: api.Paging{PageSize: 200}})
 	if err != nil {
 		return nil, err
 	}
-	shown.Teams.All = teams.Total
+	data.Teams.All = teams.Total
 	for _, team := range teams.Teams {
-		one := choice{team.Name, team.Name}
+		option := choice{team.Name, team.Name}
 		if team.Twin {
-			one.Value = team.ID
+			option.Value = team.ID
 		}
-		shown.Teams.First = append(shown.Teams.First, one)
+		data.Teams.First = append(data.Teams.First, option)
 	}
-	shown.Teams.fit()
+	data.Teams.truncate()
 	query := maps.Clone(v.Query)
 	query.Set("order", "name")
-	shown.Users, err = askWith(v, api.Do.ListUsers, query)
-	if refused, ok := errors.AsType[*directory.Error](err); ok && refused.Field == "team" {
-		shown.Lost, err = true, nil
+	data.Users, err = runForm(v, api.Do.ListUsers, query)
+	if fieldErr, ok := errors.AsType[*directory.Error](err); ok && fieldErr.Field == "team" {
+		data.Lost, err = true, nil
 	}
-	if shown.Count = -1; shown.Total != nil {
-		shown.Count = *shown.Total
-	} else if shown.Lost {
-		shown.Count = 0
+	if data.Count = -1; data.Total != nil {
+		data.Count = *data.Total
+	} else if data.Lost {
+		data.Count = 0
 	}
-	shown.Next = v.next("/people", shown.Users.NextPage)
-	return shown, err
+	data.Next = v.nextPageURL("/people", data.Users.NextPage)
+	return data, err
 }
 
-func invite(v *Visit) (Done, error) {
-	user, err := askWith(v, api.Do.InviteUser, v.Form)
+func inviteUser(v *Request) (Result, error) {
+	user, err := runForm(v, api.Do.InviteUser, v.Form)
 	if directory.KindOf(err) == directory.KindConflict {
-		same, _ := ask(v, api.Do.ListUsers, api.UserQuery{Named: strings.TrimSpace(v.Form.Get("email"))})
-		for _, there := range same.Users {
-			return Done{There: "/people/" + there.ID}, directory.Errorf(directory.KindConflict, "email", "%s is here already", there.UserName)
+		matches, _ := runOp(v, api.Do.ListUsers, api.UserQuery{Named: strings.TrimSpace(v.Form.Get("email"))})
+		for _, existing := range matches.Users {
+			return Result{ConflictPath: "/people/" + existing.ID}, directory.Errorf(directory.KindConflict, "email", "%s is here already", existing.UserName)
 		}
 	}
-	return Done{Text: "%s was invited.", About: []any{user.UserName}, To: "/people/" + user.ID}, err
+	return Result{Text: "%s was invited.", Args: []any{user.UserName}, Redirect: "/people/" + user.ID}, err
 }
 
-var newOwner = question{
+var newOwnerPrompt = confirmPrompt{
 	Title: "Make %s an owner?", Text: "Owners have full access to the organization: they can change sign-in settings, and add and remove other owners.", Button: "Make owner",
 }
 
-// ownersOnlyIfSure asks before somebody becomes an owner.
-func ownersOnlyIfSure(act Act) Act {
-	return func(v *Visit) (Done, error) {
+// confirmIfOwner asks before somebody becomes an owner.
+func confirmIfOwner(action Action) Action {
+	return func(v *Request) (Result, error) {
 		if v.Form.Get("role") != "owner" {
-			return act(v)
+			return action(v)
 		}
-		asked := newOwner
-		if asked.About = v.Form.Get("email"); v.ID != "" {
-			asked.About = v.actor("user:"+v.ID, make(map[string]doer)).Name
+		prompt := newOwnerPrompt
+		if prompt.About = v.Form.Get("email"); v.ID != "" {
+			prompt.About = v.lookupActor("user:"+v.ID, make(map[string]actorView)).Name
 		}
-		return sure(asked, act)(v)
+		return withConfirmation(prompt, action)(v)
 	}
 }
 
-var handOver = question{
+var handOverPrompt = confirmPrompt{
 	Title: "Hand over to the identity provider?", Button: "Hand over",
 	Text: "They will sign in through your identity provider, and no longer with a passkey or a code by mail. People without an account there will lose access. You can then change names, addresses and groups only there. You can undo this.",
 }
 
 // convertPeople hands those who are ticked over to the identity provider, or takes them from it.
-func convertPeople(to string) Act {
-	return func(v *Visit) (Done, error) {
-		converted, err := ask(v, api.Do.ConvertUsers, api.UserConversion{IDs: v.Form["ids"], To: to})
+func convertPeople(to string) Action {
+	return func(v *Request) (Result, error) {
+		converted, err := runOp(v, api.Do.ConvertUsers, api.UserConversion{IDs: v.Form["ids"], To: to})
 		text := "%d people are now managed manually. Their access has not changed."
 		if to == "scim" {
 			text = "%d people are now managed by your identity provider."
 		}
-		return Done{Text: text, About: []any{converted.Converted}}, err
+		return Result{Text: text, Args: []any{converted.Converted}}, err
 	}
 }
 
-// planOfNames is what userNames shows: the first names that would change.
-type planOfNames struct {
+// renamePreview is what showRenamePreview shows: the first names that would change.
+type renamePreview struct {
 	api.UserRenamingResult
 	Collisions []collision
 }
@@ -145,80 +145,80 @@ type collision struct {
 	Name, WithName string
 }
 
-// maxPlanned bounds the rows of each list.
-const maxPlanned = 50
+// maxRenamePreviewRows bounds the rows of each list.
+const maxRenamePreviewRows = 50
 
-func userNames(v *Visit) (any, error) {
-	plan, err := ask(v, api.Do.RenameUsers, api.UserRenaming{DryRun: true})
-	shown, names := planOfNames{UserRenamingResult: plan}, make(map[string]doer)
-	shown.Renames = plan.Renames[:min(len(plan.Renames), maxPlanned)]
-	for _, c := range plan.Collisions[:min(len(plan.Collisions), maxPlanned)] {
-		shown.Collisions = append(shown.Collisions, collision{c, v.actor("user:"+c.ID, names).Name, v.actor("user:"+c.With, names).Name})
+func showRenamePreview(v *Request) (any, error) {
+	plan, err := runOp(v, api.Do.RenameUsers, api.UserRenaming{DryRun: true})
+	data, names := renamePreview{UserRenamingResult: plan}, make(map[string]actorView)
+	data.Renames = plan.Renames[:min(len(plan.Renames), maxRenamePreviewRows)]
+	for _, c := range plan.Collisions[:min(len(plan.Collisions), maxRenamePreviewRows)] {
+		data.Collisions = append(data.Collisions, collision{c, v.lookupActor("user:"+c.ID, names).Name, v.lookupActor("user:"+c.With, names).Name})
 	}
-	return shown, err
+	return data, err
 }
 
-func renameEverybody(v *Visit) (Done, error) {
-	done, err := ask(v, api.Do.RenameUsers, api.UserRenaming{})
-	return Done{Text: "%d people now have their e-mail address as user name.", About: []any{done.Count}, To: "/people"}, err
+func renameAllUsers(v *Request) (Result, error) {
+	result, err := runOp(v, api.Do.RenameUsers, api.UserRenaming{})
+	return Result{Text: "%d people now have their e-mail address as user name.", Args: []any{result.Count}, Redirect: "/people"}, err
 }
 
-// onePerson is what person shows.
-type onePerson struct {
+// personData is what person shows.
+type personData struct {
 	api.UserWithGroups
-	Details  []attributeShown
+	Details  []attributeView
 	Access   api.UserAccess
 	Roles    []string            // that can be given
 	Sessions []api.PersonSession // empty also for those who may not see them
-	Lack     *lack               // nil: nobody asked
+	Lack     *accessExplanation  // nil: nobody asked
 	IsOwner  bool                // the visitor
 }
 
 // Locked reports whether only the identity provider can change the person.
-func (p onePerson) Locked() bool { return p.Source == "scim" }
+func (p personData) Locked() bool { return p.Source == "scim" }
 
 // Address returns the primary address; empty where there is none.
-func (p onePerson) Address() string { return strings.Join(p.Emails[:min(len(p.Emails), 1)], "") }
+func (p personData) Address() string { return strings.Join(p.Emails[:min(len(p.Emails), 1)], "") }
 
-func person(v *Visit) (any, error) {
-	user, err := ask(v, api.Do.GetUser, api.None{}, v.ID)
+func showPerson(v *Request) (any, error) {
+	user, err := runOp(v, api.Do.GetUser, api.None{}, v.ID)
 	if err != nil {
 		return nil, err
 	}
-	shown := onePerson{UserWithGroups: user, IsOwner: v.Caller.Authority.May(api.Owner)}
-	if shown.Roles, err = v.roles(); err != nil {
+	data := personData{UserWithGroups: user, IsOwner: v.Caller.Authority.AtLeast(api.Owner)}
+	if data.Roles, err = v.assignableRoles(); err != nil {
 		return nil, err
 	}
-	if shown.Access, err = ask(v, api.Do.GetUserAccess, api.None{}, v.ID); err != nil {
+	if data.Access, err = runOp(v, api.Do.GetUserAccess, api.None{}, v.ID); err != nil {
 		return nil, err
 	}
-	if shown.Details, err = v.attributesOf(v.ID); err != nil {
+	if data.Details, err = v.loadUserAttributes(v.ID); err != nil {
 		return nil, err
 	}
-	if api.Do.ListSessions.May(v.Caller) {
-		sessions, err := ask(v, api.Do.ListSessions, api.SessionQuery{User: v.ID})
+	if api.Do.ListSessions.Allows(v.Caller) {
+		sessions, err := runOp(v, api.Do.ListSessions, api.SessionQuery{User: v.ID})
 		if err != nil {
 			return nil, err
 		}
-		shown.Sessions = sessions.Sessions
+		data.Sessions = sessions.Sessions
 	}
-	if what := strings.TrimSpace(v.Query.Get("lacks")); what != "" {
-		if shown.Lack, err = shown.lacks(v, what); err != nil {
+	if roleOrTeam := strings.TrimSpace(v.Query.Get("lacks")); roleOrTeam != "" {
+		if data.Lack, err = data.explainAccess(v, roleOrTeam); err != nil {
 			return nil, err
 		}
 	}
-	return shown, nil
+	return data, nil
 }
 
-func giveRole(v *Visit) (Done, error) {
+func assignRole(v *Request) (Result, error) {
 	if v.Form.Get("role") == "" {
-		return Done{}, directory.Errorf(directory.KindInvalid, "role", "choose a role")
+		return Result{}, directory.Errorf(directory.KindInvalid, "role", "choose a role")
 	}
-	_, err := askWith(v, api.Do.GiveRole, v.Form, v.ID, v.Form.Get("role"))
-	return Done{Text: "The role was assigned."}, err
+	_, err := runForm(v, api.Do.GiveRole, v.Form, v.ID, v.Form.Get("role"))
+	return Result{Text: "The role was assigned."}, err
 }
 
-func deletePerson(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.DeleteUser, api.UserDeletion{}, v.ID)
-	return Done{Text: "The person was removed. You can restore them.", To: "/people", Undo: "/restore"}, err
+func deletePerson(v *Request) (Result, error) {
+	_, err := runOp(v, api.Do.DeleteUser, api.UserDeletion{}, v.ID)
+	return Result{Text: "The person was removed. You can restore them.", Redirect: "/people", UndoPath: "/restore"}, err
 }

@@ -10,23 +10,23 @@ import (
 )
 
 // What the readers of texts say about one that means nothing is told in every language.
-func TestReaders_areTranslated(t *testing.T) {
+func TestParserErrors_areTranslated(t *testing.T) {
 	found := 0
-	uitest.Inspect(t, func(n ast.Node, at token.Position) bool {
+	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {
 		call, ok := n.(*ast.CallExpr)
 		if !ok || len(call.Args) < 2 {
 			return true
 		}
-		said, ok := constants(call.Args[0])
+		format, ok := formatFromExpr(call.Args[0])
 		if f, isMethod := call.Fun.(*ast.SelectorExpr); !ok || !isMethod || f.Sel.Name != "Errorf" {
 			return true
 		}
-		if found++; said[0] != '%' { // it follows the name of its field
-			said = "%s " + said
+		if found++; format[0] != '%' { // it follows the name of its field
+			format = "%s " + format
 		}
 		for _, l := range ui.New().Languages()[1:] {
-			if !l.Has(said) {
-				t.Errorf("%s: translations/%s/api.json has no %q", at, l.Code, said)
+			if !l.Has(format) {
+				t.Errorf("%s: translations/%s/api.json has no %q", pos, l.Code, format)
 			}
 		}
 		return true

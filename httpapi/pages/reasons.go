@@ -77,23 +77,23 @@ const (
 	wrongPasskey = "The passkey was not accepted."
 )
 
-// wordsOfReason explains why a sign-in was refused.
-func wordsOfReason(reason string) string {
+// explainRefusal explains why a sign-in was refused.
+func explainRefusal(reason string) string {
 	for _, check := range signInChecks {
-		if words, ok := check.Fails[reason]; ok {
-			return words
+		if explanation, ok := check.Fails[reason]; ok {
+			return explanation
 		}
 	}
 	return "An error occurred on our side. The operator of the service can look it up by the reference."
 }
 
-// passing reports whether a refusal needs no fix: the person was slow, or mistyped something.
-func passing(reason string) bool {
-	return slices.Contains([]string{tookTooLong, wrongCode, wrongPasskey}, wordsOfReason(reason)) || slices.Contains([]string{"no_cookies", "code_spent", "connection_changed"}, reason)
+// isTransientRefusal reports whether a refusal needs no fix: the person was slow, or mistyped something.
+func isTransientRefusal(reason string) bool {
+	return slices.Contains([]string{tookTooLong, wrongCode, wrongPasskey}, explainRefusal(reason)) || slices.Contains([]string{"no_cookies", "code_spent", "connection_changed"}, reason)
 }
 
-// Tried is the result of a test of sign-in.
-type Tried struct {
+// TestSignInResult is the result of a test of sign-in.
+type TestSignInResult struct {
 	Of      string // id of the request or connection
 	Request string // address of its page
 	Claims  []Value
@@ -102,16 +102,16 @@ type Tried struct {
 	Reason  string // why nobody would, as of the log of sign-ins; empty: all went well
 }
 
-// TriedAt returns the address of the page from which something is tested: a connection request, which has one of its own, or a connection.
-func TriedAt(v *Visit) string {
-	if _, err := ask(v, api.Do.GetConnectionRequest, api.None{}, v.ID); err != nil {
+// TestSignInOrigin returns the address of the page from which something is tested: a connection request, which has one of its own, or a connection.
+func TestSignInOrigin(v *Request) string {
+	if _, err := runOp(v, api.Do.GetConnectionRequest, api.None{}, v.ID); err != nil {
 		return v.URL("/sign-in")
 	}
 	return v.URL("/requests/" + v.ID)
 }
 
-// SignInTrial is the page that shows it. The identity provider leads there, and no menu.
-var SignInTrial = Page{Title: "Sign-in test", File: "sign-in-trial", Group: noMenu, For: api.Do.EditConnectionRequest}
+// TestSignInPage is the page that shows it. The identity provider leads there, and no menu.
+var TestSignInPage = Page{Title: "Sign-in test", File: "sign-in-trial", Group: noMenu, Requires: api.Do.EditConnectionRequest}
 
 // Check is one of those that a sign-in has to pass.
 type Check struct {
@@ -121,19 +121,19 @@ type Check struct {
 }
 
 // Checks lists them, up to the one that failed and beyond.
-func (t Tried) Checks() []Check {
+func (t TestSignInResult) Checks() []Check {
 	checks, failed := make([]Check, len(signInChecks)-1), false
 	for i := range checks {
 		checks[i] = Check{Name: signInChecks[i].Name, State: "good"}
-		words, fails := signInChecks[i].Fails[t.Reason]
+		advice, fails := signInChecks[i].Fails[t.Reason]
 		switch {
 		case failed:
 			checks[i].State = ""
 		case fails || t.Reason != "" && i == len(checks)-1:
 			if !fails {
-				words = wordsOfReason(t.Reason)
+				advice = explainRefusal(t.Reason)
 			}
-			checks[i].State, checks[i].Advice, failed = "bad", words, true
+			checks[i].State, checks[i].Advice, failed = "bad", advice, true
 		}
 	}
 	return checks

@@ -9,13 +9,13 @@ import (
 )
 
 var recoveryPages = []Page{
-	{Path: "/recovery", Title: "Restore from a backup", File: "recovery", Group: "Access", For: api.Do.RecoverOrganization, Show: recoverable, Acts: map[string]Act{
+	{Path: "/recovery", Title: "Restore from a backup", File: "recovery", Group: "Access", Requires: api.Do.RecoverOrganization, Show: showRecovery, Actions: map[string]Action{
 		"recover": recoverOrganization,
 	}},
 }
 
-// fromBackup is what recoverable shows.
-type fromBackup struct {
+// recoveryData is what recoverable shows.
+type recoveryData struct {
 	Backups []api.Backup
 	Asked   api.Recovery
 	Plan    *api.Recovered // nil: no backup was chosen yet
@@ -25,35 +25,35 @@ type fromBackup struct {
 	More           int                // steps that are not listed
 }
 
-// recoverable lists the backups and, once one is chosen, what would come back from it.
-func recoverable(v *Visit) (any, error) {
-	kept, err := ask(v.ofRegion(), api.Do.ListBackups, api.None{})
+// showRecovery lists the backups and, once one is chosen, what would come back from it.
+func showRecovery(v *Request) (any, error) {
+	backups, err := runOp(v.inRegionScope(), api.Do.ListBackups, api.None{})
 	if directory.KindOf(err) == directory.KindConflict { // the page says how to have some
-		return fromBackup{}, nil
+		return recoveryData{}, nil
 	}
-	shown := fromBackup{Backups: kept.Backups, Asked: api.Recovery{
+	data := recoveryData{Backups: backups.Backups, Asked: api.Recovery{
 		Backup: v.Query.Get("backup"), Exactly: v.Query.Get("exactly") == "true", Also: v.Query["also"],
 	}}
-	if err != nil || shown.Asked.Backup == "" {
-		return shown, err
+	if err != nil || data.Asked.Backup == "" {
+		return data, err
 	}
-	plan, err := ask(v, api.Do.PreviewRecovery, shown.Asked)
-	shown.Plan = &plan
+	plan, err := runOp(v, api.Do.PreviewRecovery, data.Asked)
+	data.Plan = &plan
 	for _, step := range plan.Steps {
-		if step.Part != "" && !slices.Contains(shown.Parts, step.Part) {
-			shown.Parts = append(shown.Parts, step.Part)
+		if step.Part != "" && !slices.Contains(data.Parts, step.Part) {
+			data.Parts = append(data.Parts, step.Part)
 		}
-		list := &shown.Steps
+		list := &data.Steps
 		if step.Outcome == "chosen" {
-			list = &shown.Choices
+			list = &data.Choices
 		}
 		if len(*list) < maxStepsShown {
 			*list = append(*list, step)
 		} else {
-			shown.More++
+			data.More++
 		}
 	}
-	return shown, err
+	return data, err
 }
 
 const (
@@ -63,25 +63,25 @@ const (
 	maxUndoChoices = 20
 )
 
-// ofRegion is the visit of a page about the region by the same person.
-func (v *Visit) ofRegion() *Visit {
+// inRegionScope is the visit of a page about the region by the same person.
+func (v *Request) inRegionScope() *Request {
 	region := *v
 	region.Organization = Organization{}
 	return &region
 }
 
-func recoverOrganization(v *Visit) (Done, error) {
+func recoverOrganization(v *Request) (Result, error) {
 	if !v.Form.Has("parts") { // which the API would take for all
-		return Done{}, directory.Errorf(directory.KindInvalid, "parts", "tick first what to restore")
+		return Result{}, directory.Errorf(directory.KindInvalid, "parts", "tick first what to restore")
 	}
-	did, err := askWith(v, api.Do.RecoverOrganization, v.Form)
-	done := Done{Text: "%d changes were made.", About: []any{did.Done}}
-	if did.Left > 0 {
-		done = Done{Text: "%d changes were made. %d are left: restore again to continue.", About: []any{did.Done, did.Left}}
+	result, err := runForm(v, api.Do.RecoverOrganization, v.Form)
+	done := Result{Text: "%d changes were made.", Args: []any{result.Done}}
+	if result.Left > 0 {
+		done = Result{Text: "%d changes were made. %d are left: restore again to continue.", Args: []any{result.Done, result.Left}}
 	}
-	if did.Undo != "" {
-		undo := url.Values{"exactly": {"true"}, "backup": {did.Undo}, "also": did.UndoAlso[:min(len(did.UndoAlso), maxUndoChoices)]}
-		done.Undo = "/recovery?" + undo.Encode()
+	if result.Undo != "" {
+		undo := url.Values{"exactly": {"true"}, "backup": {result.Undo}, "also": result.UndoAlso[:min(len(result.UndoAlso), maxUndoChoices)]}
+		done.UndoPath = "/recovery?" + undo.Encode()
 	}
 	return done, err
 }

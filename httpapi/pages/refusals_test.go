@@ -12,21 +12,21 @@ import (
 )
 
 // What the API refuses, and what it warns of, is told in every language where a form can cause it.
-func TestRefusals_areTranslated(t *testing.T) {
-	found, unneeded := 0, slices.Clone(notOfForms)
-	uitest.Inspect(t, func(n ast.Node, at token.Position) bool {
-		said, ok := detailOf(n)
+func TestAPIErrors_areTranslated(t *testing.T) {
+	found, unused := 0, slices.Clone(unreachableFromForms)
+	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {
+		format, ok := extractMessageFormat(n)
 		if !ok {
 			return true
 		}
 		found++
-		if i := slices.Index(notOfForms, said); i >= 0 {
-			unneeded[i] = ""
+		if i := slices.Index(unreachableFromForms, format); i >= 0 {
+			unused[i] = ""
 			return true
 		}
 		for _, l := range ui.New().Languages()[1:] {
-			if !l.Has(said) {
-				t.Errorf("%s: translations/%s/api.json has no %q", at, l.Code, said)
+			if !l.Has(format) {
+				t.Errorf("%s: translations/%s/api.json has no %q", pos, l.Code, format)
 			}
 		}
 		return true
@@ -38,15 +38,15 @@ func TestRefusals_areTranslated(t *testing.T) {
 	if found < 200 {
 		t.Errorf("%d refusals found", found)
 	}
-	for _, said := range unneeded {
-		if said != "" {
-			t.Errorf("nothing says %q any more", said)
+	for _, format := range unused {
+		if format != "" {
+			t.Errorf("nothing says %q any more", format)
 		}
 	}
 }
 
-// detailOf returns what a call of Errorf, a field Detail or a putRule of the ledger says to people.
-func detailOf(n ast.Node) (string, bool) {
+// extractMessageFormat returns what a call of Errorf, a field Detail or a putRule of the ledger says to people.
+func extractMessageFormat(n ast.Node) (string, bool) {
 	switch n := n.(type) {
 	case *ast.CallExpr:
 		name, _ := n.Fun.(*ast.Ident)
@@ -54,34 +54,34 @@ func detailOf(n ast.Node) (string, bool) {
 			name = selector.Sel
 		}
 		if name != nil && name.Name == "Errorf" && len(n.Args) > 2 {
-			return constants(n.Args[2])
+			return formatFromExpr(n.Args[2])
 		}
 		if types.ExprString(n.Fun) == "message.New" {
-			return constants(n.Args[0])
+			return formatFromExpr(n.Args[0])
 		}
 	case *ast.KeyValueExpr:
 		if name, ok := n.Key.(*ast.Ident); ok && slices.Contains([]string{"Detail", "missing", "exists", "tooMany"}, name.Name) {
-			return constants(n.Value)
+			return formatFromExpr(n.Value)
 		}
 	}
 	return "", false
 }
 
-// constants returns the constant parts of a text, with %s in place of the others; not ok: there are none.
-func constants(n ast.Expr) (string, bool) {
-	if text, ok := uitest.Constant(n); ok {
+// formatFromExpr returns the constant parts of a text, with %s in place of the others; not ok: there are none.
+func formatFromExpr(n ast.Expr) (string, bool) {
+	if text, ok := uitest.StringConstant(n); ok {
 		return text, text != ""
 	}
 	if sum, ok := n.(*ast.BinaryExpr); ok {
-		left, some := constants(sum.X)
-		right, more := constants(sum.Y)
-		return left + right, some || more
+		left, leftOK := formatFromExpr(sum.X)
+		right, rightOK := formatFromExpr(sum.Y)
+		return left + right, leftOK || rightOK
 	}
 	return "%s", false
 }
 
-// notOfForms are the refusals that no form of the console causes: its fields offer nothing that they refuse, or it has no field for that.
-var notOfForms = []string{
+// unreachableFromForms are the refusals that no form of the console causes: its fields offer nothing that they refuse, or it has no field for that.
+var unreachableFromForms = []string{
 	"%s", // what another package says
 	"%s belongs to the SCIM standard",
 	"a right has 1 to %d characters",

@@ -8,61 +8,61 @@ import (
 )
 
 var restorePages = []Page{
-	{Path: "/restore", Title: "Restore", File: "restore", Group: "Access", For: api.Do.ListDeletedUsers, Show: restorable, Acts: map[string]Act{
-		"restore": restorePerson,
-		"erase":   press(api.Do.EraseUser, Done{Text: "The person was erased permanently."}, "user"),
+	{Path: "/restore", Title: "Restore", File: "restore", Group: "Access", Requires: api.Do.ListDeletedUsers, Show: showRestorable, Actions: map[string]Action{
+		"restore": restoreUser,
+		"erase":   buttonAction(api.Do.EraseUser, Result{Text: "The person was erased permanently."}, "user"),
 	}},
-	{Path: "/restore/:id", Title: "Lost access", File: "loss", Group: noMenu, For: api.Do.GetLoss, Show: loss, Acts: map[string]Act{
-		"restore": ticked("users", restoreLoss), "restore-step": restoreStep, "restore-all": sure(everybodyBack, restoreEverybody), "end": endRestoration,
+	{Path: "/restore/:id", Title: "Lost access", File: "loss", Group: noMenu, Requires: api.Do.GetLoss, Show: showLoss, Actions: map[string]Action{
+		"restore": requireSelection("users", restoreLoss), "restore-step": restoreStep, "restore-all": withConfirmation(confirmRestoreAll, restoreAllUsers), "end": endRestoration,
 	}},
 }
 
-// canBeBack is what restorable shows: all that can be brought back.
-type canBeBack struct {
-	People     []deletedPerson
+// restoreData is what restorable shows: all that can be brought back.
+type restoreData struct {
+	People     []deletedUserRow
 	NextPeople string
 	Losses     []api.Loss // empty also for those who may not see them
 	NextLosses string
 	Erases     bool // the visitor may erase people for good
 }
 
-// deletedPerson is somebody who was removed.
-type deletedPerson struct {
+// deletedUserRow is somebody who was removed.
+type deletedUserRow struct {
 	api.UserWithGroups
-	By doer
+	By actorView
 }
 
-// restorable lists people and losses, each with pages of its own: "losses" turns those of losses.
-func restorable(v *Visit) (any, error) {
-	people, err := askWith(v, api.Do.ListDeletedUsers, v.Query)
+// showRestorable lists people and losses, each with pages of its own: "losses" turns those of losses.
+func showRestorable(v *Request) (any, error) {
+	deleted, err := runForm(v, api.Do.ListDeletedUsers, v.Query)
 	if err != nil {
 		return nil, err
 	}
-	shown := canBeBack{NextPeople: v.next("/restore", people.NextPage), Erases: api.Do.EraseUser.May(v.Caller)}
-	names := make(map[string]doer)
-	for _, user := range people.Users {
-		shown.People = append(shown.People, deletedPerson{user, v.actor(user.Deleted.Actor, names)})
+	data := restoreData{NextPeople: v.nextPageURL("/restore", deleted.NextPage), Erases: api.Do.EraseUser.Allows(v.Caller)}
+	names := make(map[string]actorView)
+	for _, user := range deleted.Users {
+		data.People = append(data.People, deletedUserRow{user, v.lookupActor(user.Deleted.Actor, names)})
 	}
-	if api.Do.ListLosses.May(v.Caller) {
-		losses, err := ask(v, api.Do.ListLosses, api.Paging{PageToken: v.Query.Get("losses")})
+	if api.Do.ListLosses.Allows(v.Caller) {
+		losses, err := runOp(v, api.Do.ListLosses, api.Paging{PageToken: v.Query.Get("losses")})
 		if err != nil {
 			return nil, err
 		}
-		shown.Losses = losses.Losses
+		data.Losses = losses.Losses
 		if losses.NextPageToken != "" {
-			shown.NextLosses = "?losses=" + losses.NextPageToken
+			data.NextLosses = "?losses=" + losses.NextPageToken
 		}
 	}
-	return shown, nil
+	return data, nil
 }
 
-func restorePerson(v *Visit) (Done, error) {
-	user, err := ask(v, api.Do.RestoreUser, api.None{}, v.Form.Get("user"))
-	return Done{Text: "%s was restored.", About: []any{user.UserName}, To: "/people/" + user.ID}, err
+func restoreUser(v *Request) (Result, error) {
+	user, err := runOp(v, api.Do.RestoreUser, api.None{}, v.Form.Get("user"))
+	return Result{Text: "%s was restored.", Args: []any{user.UserName}, Redirect: "/people/" + user.ID}, err
 }
 
-// oneLoss is what loss shows.
-type oneLoss struct {
+// lossData is what loss shows.
+type lossData struct {
 	api.LossWithPeople
 	Next  string
 	Steps []lossStep
@@ -71,59 +71,59 @@ type oneLoss struct {
 // lossStep is what happened once.
 type lossStep struct {
 	api.LossStep
-	By         doer
+	By         actorView
 	From, Till string // exactly
 }
 
-func loss(v *Visit) (any, error) {
-	found, err := askWith(v, api.Do.GetLoss, v.Query, v.ID)
-	shown, people := oneLoss{LossWithPeople: found, Next: v.next("/restore/"+v.ID, found.NextPage)}, make(map[string]doer)
+func showLoss(v *Request) (any, error) {
+	found, err := runForm(v, api.Do.GetLoss, v.Query, v.ID)
+	data, actors := lossData{LossWithPeople: found, Next: v.nextPageURL("/restore/"+v.ID, found.NextPage)}, make(map[string]actorView)
 	for _, step := range found.Steps {
-		shown.Steps = append(shown.Steps, lossStep{step, v.actor(step.Actor, people), step.At.Format(time.RFC3339Nano), step.Last.Format(time.RFC3339Nano)})
+		data.Steps = append(data.Steps, lossStep{step, v.lookupActor(step.Actor, actors), step.At.Format(time.RFC3339Nano), step.Last.Format(time.RFC3339Nano)})
 	}
-	return shown, err
+	return data, err
 }
 
-var everybodyBack = question{
+var confirmRestoreAll = confirmPrompt{
 	Title: "Restore access for everybody?", Button: "Restore all",
 	Text: "This restores all lost group memberships, teams and roles, including those that were removed on purpose. You can undo it.",
 }
 
-func restoreEverybody(v *Visit) (Done, error) {
+func restoreAllUsers(v *Request) (Result, error) {
 	v.Form.Del("users") // some may be ticked
 	return restoreLoss(v)
 }
 
 // restoreStep restores what was lost by one of the steps.
-func restoreStep(v *Visit) (Done, error) {
+func restoreStep(v *Request) (Result, error) {
 	var in api.LossRestoration
-	for name, at := range map[string]**time.Time{"since": &in.Since, "until": &in.Until} {
-		moment, err := time.Parse(time.RFC3339Nano, v.Form.Get(name))
+	for name, field := range map[string]**time.Time{"since": &in.Since, "until": &in.Until} {
+		parsed, err := time.Parse(time.RFC3339Nano, v.Form.Get(name))
 		if err != nil {
-			return Done{}, directory.Errorf(directory.KindInvalid, name, "this is not a time")
+			return Result{}, directory.Errorf(directory.KindInvalid, name, "this is not a time")
 		}
-		*at = &moment
+		*field = &parsed
 	}
 	if group := v.Form.Get("group"); group != "" {
 		in.Groups = []string{group}
 	}
-	restored, err := ask(v, api.Do.RestoreLoss, in, v.ID)
-	return isBack(&restored), err
+	restored, err := runOp(v, api.Do.RestoreLoss, in, v.ID)
+	return lossRestoredResult(&restored), err
 }
 
-func restoreLoss(v *Visit) (Done, error) {
-	restored, err := askWith(v, api.Do.RestoreLoss, v.Form, v.ID)
-	return isBack(&restored), err
+func restoreLoss(v *Request) (Result, error) {
+	restored, err := runForm(v, api.Do.RestoreLoss, v.Form, v.ID)
+	return lossRestoredResult(&restored), err
 }
 
-func isBack(restored *api.LossRestored) Done {
+func lossRestoredResult(restored *api.LossRestored) Result {
 	if restored.LeftOut > 0 {
-		return Done{Text: "Access was restored, except for %d people who are deactivated or deleted.", About: []any{restored.LeftOut}}
+		return Result{Text: "Access was restored, except for %d people who are deactivated or deleted.", Args: []any{restored.LeftOut}}
 	}
-	return Done{Text: "Access was restored."}
+	return Result{Text: "Access was restored."}
 }
 
-func endRestoration(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.EndLossRestoration, api.RestorationEnd{}, v.ID)
-	return Done{Text: "The restored access was removed."}, err
+func endRestoration(v *Request) (Result, error) {
+	_, err := runOp(v, api.Do.EndLossRestoration, api.RestorationEnd{}, v.ID)
+	return Result{Text: "The restored access was removed."}, err
 }

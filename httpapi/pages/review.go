@@ -10,45 +10,45 @@ import (
 	"domicile/internal/api"
 )
 
-// reviewed is what review shows: whom a draft would give and take something.
-type reviewed struct {
+// reviewData is what review shows: whom a draft would give and take something.
+type reviewData struct {
 	api.AccessPreview
 	Draft    string // as JSON
 	Everyone string // more than everybody is now; empty: not more
-	Changes  []changed
-	AllTeams int    // that change; Teams has the first of them
-	Was      *seen  // what an outdated review said
-	URL      string // of the review
-	Form     string // of the rules' form
+	Changes  []userAccessChange
+	AllTeams int             // that change; Teams has the first of them
+	Was      *previousCounts // what an outdated review said
+	URL      string          // of the review
+	Form     string          // of the rules' form
 }
 
 const maxTeamsShown = 100
 
 // MoreTeams returns how many teams change besides those that are shown.
-func (r reviewed) MoreTeams() int { return r.AllTeams - len(r.Teams) }
+func (r reviewData) MoreTeams() int { return r.AllTeams - len(r.Teams) }
 
-// seen is how many people a review before spoke of.
-type seen struct{ Gain, Lose string }
+// previousCounts is how many people a review before spoke of.
+type previousCounts struct{ Gain, Lose string }
 
-// changed is somebody whose access changes.
-type changed struct {
+// userAccessChange is somebody whose access changes.
+type userAccessChange struct {
 	ID, UserName string
-	Gains, Loses []place
+	Gains, Loses []scopedRole
 }
 
-// place is a role in the organization, or in a team.
-type place struct{ Team, Name, Role string }
+// scopedRole is a role in the organization, or in a team.
+type scopedRole struct{ Team, Name, Role string }
 
-func review(v *Visit) (any, error) {
-	in, _, err := draft(v)
+func showReview(v *Request) (any, error) {
+	in, _, err := readDraft(v)
 	if err != nil {
 		return nil, err
 	}
-	present, err := ask(v, api.Do.GetAccess, api.None{})
+	current, err := runOp(v, api.Do.GetAccess, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	preview, err := ask(v, api.Do.PreviewAccess, api.AccessTrial{AccessFields: in.AccessFields, Conversion: converted(v), Paging: api.Paging{PageSize: 20, PageToken: v.Query.Get("page_token")}})
+	preview, err := runOp(v, api.Do.PreviewAccess, api.AccessTrial{AccessFields: in.AccessFields, Conversion: selectedConversions(v), Paging: api.Paging{PageSize: 20, PageToken: v.Query.Get("page_token")}})
 	if err != nil {
 		return nil, err
 	}
@@ -56,27 +56,29 @@ func review(v *Visit) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	shown := reviewed{AccessPreview: preview, Draft: string(text), URL: v.URL("/rules/review"), Form: v.URL("/rules")}
-	shown.AllTeams, shown.Teams = len(preview.Teams), preview.Teams[:min(len(preview.Teams), maxTeamsShown)]
-	if next := everyone(&in.AccessFields); directory.RoleID(next).Rank() > directory.RoleID(everyone(&present.AccessFields)).Rank() {
-		shown.Everyone = next
+	data := reviewData{AccessPreview: preview, Draft: string(text), URL: v.URL("/rules/review"), Form: v.URL("/rules")}
+	data.AllTeams, data.Teams = len(preview.Teams), preview.Teams[:min(len(preview.Teams), maxTeamsShown)]
+	if next := defaultRole(&in.AccessFields); directory.RoleID(next).Rank() > directory.RoleID(defaultRole(&current.AccessFields)).Rank() {
+		data.Everyone = next
 	}
-	if was := v.Form.Get("preview"); was != "" && was != preview.Digest {
-		shown.Was = &seen{v.Form.Get("gain"), v.Form.Get("lose")}
+	if digest := v.Form.Get("preview"); digest != "" && digest != preview.Digest {
+		data.Was = &previousCounts{v.Form.Get("gain"), v.Form.Get("lose")}
 	}
 	for i := range preview.Page {
 		p := &preview.Page[i]
-		before, after := placesOf(&p.Before), placesOf(&p.After)
-		shown.Changes = append(shown.Changes, changed{p.ID, p.UserName, without(after, before), without(before, after)})
+		before, after := scopedRolesOf(&p.Before), scopedRolesOf(&p.After)
+		data.Changes = append(data.Changes, userAccessChange{p.ID, p.UserName, subtractRoles(after, before), subtractRoles(before, after)})
 	}
-	return shown, nil
+	return data, nil
 }
 
-// converted are people who were invited, and whom the identity provider takes over in the same step.
-func converted(v *Visit) api.Conversion { return api.Conversion{Convert: v.Form["convert"]} }
+// selectedConversions are people who were invited, and whom the identity provider takes over in the same step.
+func selectedConversions(v *Request) api.Conversion {
+	return api.Conversion{Convert: v.Form["convert"]}
+}
 
-// everyone is what everybody is by rules.
-func everyone(in *api.AccessFields) string {
+// defaultRole is what everybody is by rules.
+func defaultRole(in *api.AccessFields) string {
 	role := in.Auto.DefaultRole
 	if in.Mode == "manual" {
 		role = in.Manual.DefaultRole
@@ -87,53 +89,53 @@ func everyone(in *api.AccessFields) string {
 	return role
 }
 
-// placesOf lists what somebody has. Everybody is a member.
-func placesOf(a *api.UserAccess) (all []place) {
+// scopedRolesOf lists what somebody has. Everybody is a member.
+func scopedRolesOf(a *api.UserAccess) (all []scopedRole) {
 	for _, role := range append([]string{a.Role}, a.Roles...) {
 		if role != "" && role != "member" {
-			all = append(all, place{Role: role})
+			all = append(all, scopedRole{Role: role})
 		}
 	}
 	for _, team := range a.Teams {
-		all = append(all, place{team.ID, team.Name, team.Role})
+		all = append(all, scopedRole{team.ID, team.Name, team.Role})
 	}
 	return all
 }
 
-func without(all, others []place) []place {
-	return slices.DeleteFunc(slices.Clone(all), func(p place) bool { return slices.Contains(others, p) })
+func subtractRoles(all, others []scopedRole) []scopedRole {
+	return slices.DeleteFunc(slices.Clone(all), func(p scopedRole) bool { return slices.Contains(others, p) })
 }
 
-func reviewRules(v *Visit) (Done, error) {
-	if _, said, err := draft(v); said != nil || err != nil {
-		return Done{}, cmp.Or(err, said)
+func reviewMappings(v *Request) (Result, error) {
+	if _, conflict, err := readDraft(v); conflict != nil || err != nil {
+		return Result{}, cmp.Or(err, conflict)
 	}
-	shown, err := review(v)
-	return Done{Once: shown, File: "review"}, err
+	data, err := showReview(v)
+	return Result{Data: data, File: "review"}, err
 }
 
-// applyRules puts a draft in force. A visitor who takes something away types how many people that concerns. The form has the numbers of
+// applyMappings puts a draft in force. A visitor who takes something away types how many people that concerns. The form has the numbers of
 // the review, and they still hold if PutAccess accepts its digest, so the page needs no preview of its own.
-func applyRules(v *Visit) (Done, error) {
-	in, said, err := draft(v)
-	if said != nil || err != nil {
-		return Done{}, cmp.Or(err, said)
+func applyMappings(v *Request) (Result, error) {
+	in, conflict, err := readDraft(v)
+	if conflict != nil || err != nil {
+		return Result{}, cmp.Or(err, conflict)
 	}
 	gain, _ := strconv.Atoi(v.Form.Get("gain"))
 	lose, _ := strconv.Atoi(v.Form.Get("lose"))
 	if lose > 0 && v.Form.Get("losing") != strconv.Itoa(lose) {
-		return Done{}, directory.Errorf(directory.KindInvalid, "losing", "enter %d to confirm that this many people lose access", lose)
+		return Result{}, directory.Errorf(directory.KindInvalid, "losing", "enter %d to confirm that this many people lose access", lose)
 	}
-	before, err := ask(v, api.Do.GetAccess, api.None{})
+	before, err := runOp(v, api.Do.GetAccess, api.None{})
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	after, err := ask(v, api.Do.PutAccess, api.AccessChange{
-		AccessFields: in.AccessFields, Confirm: v.Form.Get("confirm"), Conversion: converted(v), Version: in.Version, Preview: v.Form.Get("preview"),
+	after, err := runOp(v, api.Do.PutAccess, api.AccessChange{
+		AccessFields: in.AccessFields, Confirm: v.Form.Get("confirm"), Conversion: selectedConversions(v), Version: in.Version, Preview: v.Form.Get("preview"),
 	})
-	done := Done{Text: "The mappings were updated. %d people gained access, %d lost access.", About: []any{gain, lose}, To: "/rules"}
+	done := Result{Text: "The mappings were updated. %d people gained access, %d lost access.", Args: []any{gain, lose}, Redirect: "/rules"}
 	if after.Version != before.Version {
-		done.Undo = "/rules/review?version=" + strconv.FormatUint(before.Version, 10)
+		done.UndoPath = "/rules/review?version=" + strconv.FormatUint(before.Version, 10)
 	}
 	return done, err
 }

@@ -5,16 +5,16 @@ import (
 )
 
 var rolePages = []Page{
-	{Path: "/roles", Title: "Roles", File: "roles", For: api.Do.ListRoles, Show: regionRoles, Acts: map[string]Act{
+	{Path: "/roles", Title: "Roles", File: "roles", Requires: api.Do.ListRoles, Show: showRoles, Actions: map[string]Action{
 		"create": createRole,
-		"save":   submit(api.Do.UpdateRole, Done{Text: "The role was updated."}, "id"),
-		"delete": press(api.Do.DeleteRole, Done{Text: "The role was deleted."}, "id"),
+		"save":   formAction(api.Do.UpdateRole, Result{Text: "The role was updated."}, "id"),
+		"delete": buttonAction(api.Do.DeleteRole, Result{Text: "The role was deleted."}, "id"),
 	}},
 }
 
-func regionRoles(v *Visit) (any, error) { return ask(v, api.Do.ListRoles, api.None{}) }
+func showRoles(v *Request) (any, error) { return runOp(v, api.Do.ListRoles, api.None{}) }
 
-func createRole(v *Visit) (Done, error) {
-	made, err := askWith(v, api.Do.CreateRole, v.Form)
-	return Done{Text: "The role %s was created.", About: []any{made.Name}}, err
+func createRole(v *Request) (Result, error) {
+	role, err := runForm(v, api.Do.CreateRole, v.Form)
+	return Result{Text: "The role %s was created.", Args: []any{role.Name}}, err
 }

@@ -9,57 +9,57 @@ import (
 )
 
 var settingsPages = []Page{
-	{Path: "/settings", Title: "Organization", File: "settings", Group: "Settings", For: api.Do.UpdateOrganization, Show: settings, Acts: map[string]Act{
+	{Path: "/settings", Title: "Organization", File: "settings", Group: "Settings", Requires: api.Do.UpdateOrganization, Show: showSettings, Actions: map[string]Action{
 		"save": saveSettings,
 	}},
 }
 
-// settingsOf is what settings shows.
-type settingsOf struct {
+// settingsData is what settings shows.
+type settingsData struct {
 	api.Organization
-	Lifetimes, Idles []Span
+	Lifetimes, Idles []DurationOption
 }
 
-// Span is a time to choose.
-type Span struct {
+// DurationOption is a time to choose.
+type DurationOption struct {
 	Seconds int64 // 0: never
 	Chosen  bool
 }
 
-// spansWith lists usual times, and the present one if it is not among them.
-func spansWith(present int64, usual ...int64) []Span {
-	if !slices.Contains(usual, present) {
-		usual = append(usual, present)
-		slices.Sort(usual)
+// durationOptions lists usual times, and the present one if it is not among them.
+func durationOptions(current int64, presets ...int64) []DurationOption {
+	if !slices.Contains(presets, current) {
+		presets = append(presets, current)
+		slices.Sort(presets)
 	}
-	return collections.Map(usual, func(s int64) Span { return Span{s, s == present} })
+	return collections.Map(presets, func(s int64) DurationOption { return DurationOption{s, s == current} })
 }
 
 const hour, day = 3600, 24 * 3600 // seconds
 
-func settings(v *Visit) (any, error) {
-	organization, err := ask(v, api.Do.GetOrganization, api.None{})
+func showSettings(v *Request) (any, error) {
+	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
 	if organization.Principal == directory.DefaultPrincipal { // which nobody has chosen
 		organization.Principal = ""
 	}
-	return settingsOf{
+	return settingsData{
 		Organization: organization,
-		Lifetimes:    spansWith(organization.SignIn.SessionLifetime, hour, 8*hour, 12*hour, day, 7*day, 30*day),
-		Idles:        spansWith(organization.SignIn.SessionIdle, 0, hour, 8*hour, day, 7*day),
+		Lifetimes:    durationOptions(organization.SignIn.SessionLifetime, hour, 8*hour, 12*hour, day, 7*day, 30*day),
+		Idles:        durationOptions(organization.SignIn.SessionIdle, 0, hour, 8*hour, day, 7*day),
 	}, err
 }
 
 // saveSettings asks first when single sign-on is to be required: that may lock people out.
-func saveSettings(v *Visit) (Done, error) {
-	save := submit(api.Do.UpdateOrganization, Done{Text: "Saved."})
-	if !slices.Contains(v.touched(v.Form)["sign_in.require_sso"], "true") {
+func saveSettings(v *Request) (Result, error) {
+	save := formAction(api.Do.UpdateOrganization, Result{Text: "Saved."})
+	if !slices.Contains(v.editedFields(v.Form)["sign_in.require_sso"], "true") {
 		return save(v)
 	}
-	preview, err := previewOf(v, api.SignInTrial{RequireSSO: true})
+	preview, err := previewSignInChange(v, api.SignInTrial{RequireSSO: true})
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	return sure(question{
+	return withConfirmation(confirmPrompt{
 		Title: "Require single sign-on?", Text: "Invited people in your domains must then sign in through your identity provider.",
 		Preview: preview, Button: "Require",
 	}, save)(v)

@@ -14,36 +14,36 @@ import (
 )
 
 var signInPages = []Page{
-	{Path: "/sign-in", Title: "Single sign-on", File: "sign-in", Group: groupProvider, For: api.Do.ListConnections, CallsOut: true, Show: signIn, Acts: map[string]Act{
+	{Path: "/sign-in", Title: "Single sign-on", File: "sign-in", Group: groupProvider, Requires: api.Do.ListConnections, CallsExternalHost: true, Show: showSingleSignOn, Actions: map[string]Action{
 		"replace-secret": replaceSecret,
-		"drop-secret":    press(api.Do.DropPreviousSecret, Done{Text: "The old secret was removed."}, "connection"),
-		"algorithm":      submit(api.Do.PinAlgorithm, Done{Text: "The signing algorithm was accepted."}, "connection"),
-		"mail-setup":     mailSetup,
-		"stop-requiring": press(api.Do.StopRequiringSSO, Done{Text: "Invited people can sign in with a code by mail or a passkey again."}),
-		"test":           testConnection, "disable": askDisable, "disable-now": disableConnection,
-		"enable": press(api.Do.EnableConnection, Done{Text: "The connection was enabled again."}, "connection"),
+		"drop-secret":    buttonAction(api.Do.DropPreviousSecret, Result{Text: "The old secret was removed."}, "connection"),
+		"algorithm":      formAction(api.Do.PinAlgorithm, Result{Text: "The signing algorithm was accepted."}, "connection"),
+		"mail-setup":     sendEnrollmentLink,
+		"stop-requiring": buttonAction(api.Do.StopRequiringSSO, Result{Text: "Invited people can sign in with a code by mail or a passkey again."}),
+		"test":           testConnection, "disable": confirmDisableConnection, "disable-now": disableConnection,
+		"enable": buttonAction(api.Do.EnableConnection, Result{Text: "The connection was enabled again."}, "connection"),
 	}},
-	{Path: "/connect/:id", Title: "Connect an identity provider", File: "connect", Group: noMenu, For: api.Do.CreateConnectionRequest, CallsOut: true, Show: connect, Acts: map[string]Act{
+	{Path: "/connect/:id", Title: "Connect an identity provider", File: "connect", Group: noMenu, Requires: api.Do.CreateConnectionRequest, CallsExternalHost: true, Show: showConnect, Actions: map[string]Action{
 		"create": createRequest,
 	}},
-	{Path: "/requests/:id", Title: "Connection request", File: "request", Group: noMenu, For: api.Do.GetConnectionRequest, CallsOut: true, Show: showRequest, Acts: map[string]Act{
+	{Path: "/requests/:id", Title: "Connection request", File: "request", Group: noMenu, Requires: api.Do.GetConnectionRequest, CallsExternalHost: true, Show: showRequest, Actions: map[string]Action{
 		"edit": editRequest, "check": checkRequest, "test": testRequest,
-		"delete":   press(api.Do.DeleteConnectionRequest, Done{Text: "The request was deleted.", To: "/sign-in"}),
-		"submit":   submit(api.Do.SubmitConnectionRequest, Done{Text: "The request was submitted. You will get a mail when it has been reviewed."}),
-		"withdraw": submit(api.Do.WithdrawConnectionRequest, Done{Text: "The request was withdrawn. You can edit it."}),
+		"delete":   buttonAction(api.Do.DeleteConnectionRequest, Result{Text: "The request was deleted.", Redirect: "/sign-in"}),
+		"submit":   formAction(api.Do.SubmitConnectionRequest, Result{Text: "The request was submitted. You will get a mail when it has been reviewed."}),
+		"withdraw": formAction(api.Do.WithdrawConnectionRequest, Result{Text: "The request was withdrawn. You can edit it."}),
 		"activate": activateRequest,
-		"approve":  submit(api.Do.ApproveConnectionRequest, Done{Text: "The request was approved. An owner can now enable it."}),
-		"return":   submit(api.Do.ReturnConnectionRequest, Done{Text: "The owner was asked for changes."}),
-		"disable":  askDisable, "disable-now": disableConnection,
-		"enable": submit(api.Do.EnableConnectionRequest, Done{Text: "The connection was enabled again."}),
+		"approve":  formAction(api.Do.ApproveConnectionRequest, Result{Text: "The request was approved. An owner can now enable it."}),
+		"return":   formAction(api.Do.ReturnConnectionRequest, Result{Text: "The owner was asked for changes."}),
+		"disable":  confirmDisableConnection, "disable-now": disableConnection,
+		"enable": formAction(api.Do.EnableConnectionRequest, Result{Text: "The connection was enabled again."}),
 	}},
 }
 
-// signInOf is what signIn shows.
-type signInOf struct {
-	Connections []shownConnection
+// singleSignOnData is what signIn shows.
+type singleSignOnData struct {
+	Connections []connectionDetails
 	Requests    []api.ConnectionRequest // that are under way
-	BreakGlass  []emergencyAddress
+	BreakGlass  []breakGlassAddress
 	MayName     bool // others of them
 	MaySwitch   bool // connections off and on
 	MayInvite   bool // somebody outside, with a set-up link
@@ -51,36 +51,36 @@ type signInOf struct {
 	Providers   []idp.Provider
 }
 
-// emergencyAddress may repair sign-in when the identity provider fails, once it is ready.
-type emergencyAddress struct {
+// breakGlassAddress may repair sign-in when the identity provider fails, once it is ready.
+type breakGlassAddress struct {
 	Email string
 	Known bool // whether it is ready, which not every visitor may know
 	Ready bool // it has a passkey or recovery codes
 }
 
-func emergencyAddresses(v *Visit, addresses []string) ([]emergencyAddress, error) {
-	all := collections.Map(addresses, func(address string) emergencyAddress { return emergencyAddress{Email: address} })
-	if len(addresses) == 0 || !api.Do.ListCredentials.May(v.Caller) {
+func loadBreakGlassAddresses(v *Request, addresses []string) ([]breakGlassAddress, error) {
+	all := collections.Map(addresses, func(address string) breakGlassAddress { return breakGlassAddress{Email: address} })
+	if len(addresses) == 0 || !api.Do.ListCredentials.Allows(v.Caller) {
 		return all, nil
 	}
-	held, err := ask(v, api.Do.ListCredentials, api.Paging{PageSize: 200})
+	list, err := runOp(v, api.Do.ListCredentials, api.Paging{PageSize: 200})
 	for i := range all {
-		at := slices.IndexFunc(held.Credentials, func(c api.Credentials) bool { return c.Email == all[i].Email })
-		if at >= 0 || held.NextPageToken == "" {
-			all[i].Known, all[i].Ready = true, at >= 0 && len(held.Credentials[at].Passkeys)+held.Credentials[at].Recovery > 0
+		index := slices.IndexFunc(list.Credentials, func(c api.Credentials) bool { return c.Email == all[i].Email })
+		if index >= 0 || list.NextPageToken == "" {
+			all[i].Known, all[i].Ready = true, index >= 0 && len(list.Credentials[index].Passkeys)+list.Credentials[index].Recovery > 0
 		}
 	}
 	return all, err
 }
 
-func mailSetup(v *Visit) (Done, error) {
+func sendEnrollmentLink(v *Request) (Result, error) {
 	address := v.Form.Get("email")
-	_, err := ask(v, api.Do.MailSetup, api.SetupMail{Email: address})
-	return Done{Text: "The link was sent to %s.", About: []any{address}}, err
+	_, err := runOp(v, api.Do.MailSetup, api.SetupMail{Email: address})
+	return Result{Text: "The link was sent to %s.", Args: []any{address}}, err
 }
 
-// shownConnection is a connection with what there is to know about it besides.
-type shownConnection struct {
+// connectionDetails is a connection with what there is to know about it besides.
+type connectionDetails struct {
 	api.Connection
 	Provider *idp.Provider
 	Last     *time.Time // that somebody signed in through it; nil: nobody, or not for the visitor
@@ -91,29 +91,31 @@ type shownConnection struct {
 }
 
 // Unused reports whether nobody has ever signed in through it, although it is on.
-func (c shownConnection) Unused() bool { return c.Enabled && c.Algorithm == "" && c.Last == nil }
+func (c connectionDetails) Unused() bool { return c.Enabled && c.Algorithm == "" && c.Last == nil }
 
-// soon is how long before its end a secret is spoken of.
-const soon = 30 * 24 * time.Hour
+// expiryWarningPeriod is how long before its end a secret is spoken of.
+const expiryWarningPeriod = 30 * 24 * time.Hour
 
 // EndsSoon reports whether the secret should be replaced.
-func (c shownConnection) EndsSoon() bool { return endsSoon(c.SecretExpires) }
+func (c connectionDetails) EndsSoon() bool { return expiresSoon(c.SecretExpires) }
 
-func endsSoon(end *time.Time) bool { return end != nil && time.Until(*end) < soon }
+func expiresSoon(expiry *time.Time) bool {
+	return expiry != nil && time.Until(*expiry) < expiryWarningPeriod
+}
 
-// connectionsOf returns the organization's connections with what there is to know about them.
-func connectionsOf(v *Visit) ([]shownConnection, error) {
-	connections, err := ask(v, api.Do.ListConnections, api.None{})
+// loadConnections returns the organization's connections with what there is to know about them.
+func loadConnections(v *Request) ([]connectionDetails, error) {
+	connections, err := runOp(v, api.Do.ListConnections, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	domains, err := domainsOf(v)
+	domains, err := visibleDomains(v)
 	if err != nil {
 		return nil, err
 	}
 	last := map[string]*time.Time{}
-	if api.Do.ListSignIns.May(v.Caller) {
-		log, err := ask(v, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
+	if api.Do.ListSignIns.Allows(v.Caller) {
+		log, err := runOp(v, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
 		if err != nil {
 			return nil, err
 		}
@@ -121,28 +123,28 @@ func connectionsOf(v *Visit) ([]shownConnection, error) {
 			last[row.Connection] = &log.Rows[i].At
 		}
 	}
-	var shown []shownConnection
+	var result []connectionDetails
 	for _, c := range connections.Connections {
 		if c.Rotating { // its provider is asked whether it takes the newest secret
-			if c, err = ask(v, api.Do.GetConnection, api.None{}, c.ID); err != nil {
+			if c, err = runOp(v, api.Do.GetConnection, api.None{}, c.ID); err != nil {
 				return nil, err
 			}
 		}
-		one := shownConnection{Connection: c, Provider: providerAt(c.Issuer), Last: last[c.ID], Ahead: aheadOf(connections.Connections, c.ID)}
-		one.Others = slices.ContainsFunc(connections.Connections, func(other api.Connection) bool { return other.Enabled && len(other.Domains) > 0 })
+		details := connectionDetails{Connection: c, Provider: providerForIssuer(c.Issuer), Last: last[c.ID], Ahead: shadowingConnection(connections.Connections, c.ID)}
+		details.Others = slices.ContainsFunc(connections.Connections, func(other api.Connection) bool { return other.Enabled && len(other.Domains) > 0 })
 		for _, name := range c.Domains {
-			proved := slices.ContainsFunc(domains, func(d api.Domain) bool { return d.Name == name && d.Belongs })
-			if !proved && api.Do.ListDomains.May(v.Caller) {
-				one.Unproved = append(one.Unproved, name)
+			verified := slices.ContainsFunc(domains, func(d api.Domain) bool { return d.Name == name && d.Belongs })
+			if !verified && api.Do.ListDomains.Allows(v.Caller) {
+				details.Unproved = append(details.Unproved, name)
 			}
 		}
-		shown = append(shown, one)
+		result = append(result, details)
 	}
-	return shown, nil
+	return result, nil
 }
 
-// aheadOf returns the name of the connection to which people are led in place of another: of two that name no domain it is the older one.
-func aheadOf(oldestFirst []api.Connection, id string) string {
+// shadowingConnection returns the name of the connection to which people are led in place of another: of two that name no domain it is the older one.
+func shadowingConnection(oldestFirst []api.Connection, id string) string {
 	all := slices.DeleteFunc(slices.Clone(oldestFirst), func(c api.Connection) bool { return !c.Enabled || len(c.Domains) > 0 })
 	if slices.IndexFunc(all, func(c api.Connection) bool { return c.ID == id }) < 1 {
 		return ""
@@ -150,132 +152,132 @@ func aheadOf(oldestFirst []api.Connection, id string) string {
 	return all[0].Name
 }
 
-// domainsOf lists the organization's domains, as far as the visitor may know them.
-func domainsOf(v *Visit) ([]api.Domain, error) {
-	if !api.Do.ListDomains.May(v.Caller) {
+// visibleDomains lists the organization's domains, as far as the visitor may know them.
+func visibleDomains(v *Request) ([]api.Domain, error) {
+	if !api.Do.ListDomains.Allows(v.Caller) {
 		return nil, nil
 	}
-	all, err := ask(v, api.Do.ListDomains, api.None{})
+	all, err := runOp(v, api.Do.ListDomains, api.None{})
 	return all.Domains, err
 }
 
-// underWay lists the connection requests that somebody has still to do something about.
-func underWay(v *Visit) ([]api.ConnectionRequest, error) {
-	requests, err := ask(v, api.Do.ListConnectionRequests, api.None{})
+// pendingRequests lists the connection requests that somebody has still to do something about.
+func pendingRequests(v *Request) ([]api.ConnectionRequest, error) {
+	requests, err := runOp(v, api.Do.ListConnectionRequests, api.None{})
 	return slices.DeleteFunc(requests.Requests, func(r api.ConnectionRequest) bool { return r.State == "active" || r.State == "disabled" }), err
 }
 
-func signIn(v *Visit) (any, error) {
-	shown := signInOf{
-		Providers: idp.All, MayName: api.Do.UpdateOrganization.May(v.Caller), MaySwitch: api.Do.DisableConnection.May(v.Caller),
-		MayInvite: api.Do.CreateSetupLink.May(v.Caller),
+func showSingleSignOn(v *Request) (any, error) {
+	data := singleSignOnData{
+		Providers: idp.All, MayName: api.Do.UpdateOrganization.Allows(v.Caller), MaySwitch: api.Do.DisableConnection.Allows(v.Caller),
+		MayInvite: api.Do.CreateSetupLink.Allows(v.Caller),
 	}
 	var err error
-	if shown.Connections, err = connectionsOf(v); err != nil {
+	if data.Connections, err = loadConnections(v); err != nil {
 		return nil, err
 	}
-	if shown.Requests, err = underWay(v); err != nil {
+	if data.Requests, err = pendingRequests(v); err != nil {
 		return nil, err
 	}
-	for i := range shown.Connections {
-		for _, request := range shown.Requests {
-			if request.Connection == shown.Connections[i].ID {
-				shown.Connections[i].Request = request.ID
+	for i := range data.Connections {
+		for _, request := range data.Requests {
+			if request.Connection == data.Connections[i].ID {
+				data.Connections[i].Request = request.ID
 			}
 		}
 	}
-	organization, err := ask(v, api.Do.GetOrganization, api.None{})
+	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	shown.RequiresSSO = organization.SignIn.RequireSSO
-	shown.BreakGlass, err = emergencyAddresses(v, organization.BreakGlass)
-	return shown, err
+	data.RequiresSSO = organization.SignIn.RequireSSO
+	data.BreakGlass, err = loadBreakGlassAddresses(v, organization.BreakGlass)
+	return data, err
 }
 
-// askDisable says first who could not sign in any more.
-func askDisable(v *Visit) (Done, error) {
+// confirmDisableConnection says first who could not sign in any more.
+func confirmDisableConnection(v *Request) (Result, error) {
 	id := v.Form.Get("connection")
-	connection, err := ask(v, api.Do.GetConnection, api.None{}, id)
+	connection, err := runOp(v, api.Do.GetConnection, api.None{}, id)
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	preview, err := previewOf(v, api.SignInTrial{Connection: id})
-	return Done{File: "question", Once: question{
+	preview, err := previewSignInChange(v, api.SignInTrial{Connection: id})
+	return Result{File: "question", Data: confirmPrompt{
 		Title: "Disable %s?", About: connection.Name, Text: "Nobody can sign in through it until you enable it again.",
 		Preview: preview, Do: "disable-now", Hidden: []Value{{"connection", id}}, Button: "Disable",
 	}}, err
 }
 
-func disableConnection(v *Visit) (Done, error) {
-	_, err := ask(v, api.Do.DisableConnection, api.None{}, v.Form.Get("connection"))
-	return Done{Text: "The connection was disabled."}, err
+func disableConnection(v *Request) (Result, error) {
+	_, err := runOp(v, api.Do.DisableConnection, api.None{}, v.Form.Get("connection"))
+	return Result{Text: "The connection was disabled."}, err
 }
 
-func testConnection(v *Visit) (Done, error) {
+func testConnection(v *Request) (Result, error) {
 	id := v.Form.Get("connection")
-	ledger, err := v.Console.TryConnectionRequest(v, v.At(id))
-	return Done{Trial: &Trial{ledger, id, id}}, err
+	ledger, err := v.Console.TryConnectionRequest(v, v.NewCall(id))
+	return Result{TestSignIn: &TestSignInSetup{ledger, id, id}}, err
 }
 
-func replaceSecret(v *Visit) (Done, error) {
-	changed, err := askWith(v, api.Do.RotateSecret, v.Form, v.Form.Get("connection"))
+func replaceSecret(v *Request) (Result, error) {
+	changed, err := runForm(v, api.Do.RotateSecret, v.Form, v.Form.Get("connection"))
 	if changed.Refused {
-		return Done{Text: "Your identity provider rejects the new secret. The old one still works. Replace the new secret, or wait until it is active there."}, err
+		return Result{Text: "Your identity provider rejects the new secret. The old one still works. Replace the new secret, or wait until it is active there."}, err
 	}
-	return Done{Text: "The new secret is now used. The old one stays valid until you remove it."}, err
+	return Result{Text: "The new secret is now used. The old one stays valid until you remove it."}, err
 }
 
-// connectOf is what connect shows: a guide, and the form.
-type connectOf struct {
+// connectData is what connect shows: a guide, and the form.
+type connectData struct {
 	*idp.Provider
 	api.ConnectionSetup
 	Begins url.Values // what is in the form at first
 	Change string     // the name of the connection that is there; empty: it is a new one
 }
 
-func connect(v *Visit) (any, error) {
-	shown := connectOf{Provider: idp.Named(v.ID)}
-	organization, err := ask(v, api.Do.GetOrganization, api.None{})
+func showConnect(v *Request) (any, error) {
+	data := connectData{Provider: idp.ByID(v.ID)}
+	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
 	if err != nil {
 		return nil, err
 	}
 	if id := v.Query.Get("connection"); id != "" {
-		connection, err := ask(v, api.Do.GetConnection, api.None{}, id)
+		connection, err := runOp(v, api.Do.GetConnection, api.None{}, id)
 		if err != nil {
 			return nil, err
 		}
-		shown.Provider, shown.ConnectionSetup, shown.Change = providerAt(connection.Issuer), connection.ConnectionSetup, connection.Name
-		shown.Begins = beginsOf(connection, organization)
-		shown.Begins.Set("connection", id)
-		return shown, nil
+		data.Provider, data.ConnectionSetup, data.Change = providerForIssuer(connection.Issuer), connection.ConnectionSetup, connection.Name
+		data.Begins = initialConnectionForm(connection, organization)
+		data.Begins.Set("connection", id)
+		return data, nil
 	}
-	if shown.ConnectionSetup, err = ask(v, api.Do.GetConnectionSetup, api.None{}); err != nil {
+	if data.ConnectionSetup, err = runOp(v, api.Do.GetConnectionSetup, api.None{}); err != nil {
 		return nil, err
 	}
-	free, err := freeDomains(v)
+	free, err := unassignedDomains(v)
 	if err != nil {
 		return nil, err
 	}
-	shown.Begins = beginsOf(nil, organization)
-	shown.Begins.Set("auth_method", shown.SignIn.AuthMethod)
-	shown.Begins.Set("domains", strings.Join(free, "\n"))
-	if shown.SignIn.Same {
-		shown.Begins.Set("issuer", shown.SignIn.Issuer)
+	data.Begins = initialConnectionForm(nil, organization)
+	data.Begins.Set("auth_method", data.SignIn.AuthMethod)
+	data.Begins.Set("domains", strings.Join(free, "\n"))
+	if data.SignIn.Same {
+		data.Begins.Set("issuer", data.SignIn.Issuer)
 	}
 	if organization.SCIM == "off" {
-		shown.Begins.Set("directory_sync", "true")
+		data.Begins.Set("directory_sync", "true")
 	}
-	return shown, nil
+	return data, nil
 }
 
-// freeDomains lists the organization's domains that lead to no connection yet. One that names none has all that others do not name.
-func freeDomains(v *Visit) (names []string, err error) {
-	domains, err := domainsOf(v)
+// unassignedDomains lists the organization's domains that lead to no connection yet. One that names none has all that others do not name.
+func unassignedDomains(v *Request) (names []string, err error) {
+	domains, err := visibleDomains(v)
 	if err != nil {
 		return nil, err
 	}
-	connections, err := ask(v, api.Do.ListConnections, api.None{})
+	connections, err := runOp(v, api.Do.ListConnections, api.None{})
 	for _, domain := range domains {
 		if !slices.ContainsFunc(connections.Connections, func(c api.Connection) bool {
 			return c.Enabled && (len(c.Domains) == 0 || slices.Contains(c.Domains, domain.Name))
@@ -286,53 +288,53 @@ func freeDomains(v *Visit) (names []string, err error) {
 	return names, err
 }
 
-// beginsOf is the form for a change of what is there, together with what is chosen for the whole organization.
-func beginsOf(there any, organization api.Organization) url.Values {
-	begins := formOf(map[string]any{"break_glass": organization.BreakGlass, "phone": organization.Phone})
-	maps.Copy(begins, formOf(there))
-	return begins
+// initialConnectionForm is the form for a change of what is there, together with what is chosen for the whole organization.
+func initialConnectionForm(existing any, organization api.Organization) url.Values {
+	values := encodeForm(map[string]any{"break_glass": organization.BreakGlass, "phone": organization.Phone})
+	maps.Copy(values, encodeForm(existing))
+	return values
 }
 
-// saidOver returns what a form says of a connection, and for what it does not that with which it began. All of it is sent: the console itself sees
+// mergeConnectionForm returns what a form says of a connection, and for what it does not that with which it began. All of it is sent: the console itself sees
 // what is as in force. The end of a secret stays with the secret.
-func saidOver(v *Visit, begins url.Values) url.Values {
-	said, touched := maps.Clone(begins), v.touched(v.Form)
-	said.Del("client_secret_expires_at")
-	maps.Copy(said, touched)
-	said.Set("free_domains", "true")
+func mergeConnectionForm(v *Request, initial url.Values) url.Values {
+	values, touched := maps.Clone(initial), v.editedFields(v.Form)
+	values.Del("client_secret_expires_at")
+	maps.Copy(values, touched)
+	values.Set("free_domains", "true")
 	v.Untouched = nil
-	return said
+	return values
 }
 
-func createRequest(v *Visit) (Done, error) {
-	shown, err := connect(v)
+func createRequest(v *Request) (Result, error) {
+	data, err := showConnect(v)
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	request, err := askWith(v, api.Do.CreateConnectionRequest, saidOver(v, shown.(connectOf).Begins))
+	request, err := runForm(v, api.Do.CreateConnectionRequest, mergeConnectionForm(v, data.(connectData).Begins))
 	if directory.KindOf(err) == directory.KindConflict {
-		requests, _ := underWay(v)
+		requests, _ := pendingRequests(v)
 		for _, other := range requests {
 			if other.Connection == v.Form.Get("connection") {
-				return Done{There: "/requests/" + other.ID}, directory.Errorf(directory.KindConflict, "", "a change of this connection is under way already: go on with that one")
+				return Result{ConflictPath: "/requests/" + other.ID}, directory.Errorf(directory.KindConflict, "", "a change of this connection is under way already: go on with that one")
 			}
 		}
 	}
-	return Done{Text: "Saved. Test sign-in, then submit the request.", To: "/requests/" + request.ID}, err
+	return Result{Text: "Saved. Test sign-in, then submit the request.", Redirect: "/requests/" + request.ID}, err
 }
 
-// requestOf is what showRequest shows.
-type requestOf struct {
+// connectionRequestData is what showRequest shows.
+type connectionRequestData struct {
 	api.ConnectionRequest
 	*idp.Provider
 	Begins url.Values
 }
 
 // Editable reports whether the request may still be changed.
-func (r requestOf) Editable() bool { return r.State != "active" && r.State != "disabled" }
+func (r connectionRequestData) Editable() bool { return r.State != "active" && r.State != "disabled" }
 
 // Missing lists the domains that still have to be proved.
-func (r requestOf) Missing() (names []string) {
+func (r connectionRequestData) Missing() (names []string) {
 	for _, domain := range r.Domains {
 		if !domain.Belongs {
 			names = append(names, domain.Name)
@@ -341,68 +343,68 @@ func (r requestOf) Missing() (names []string) {
 	return names
 }
 
-func showRequest(v *Visit) (any, error) {
-	request, err := ask(v, api.Do.GetConnectionRequest, api.None{}, v.ID)
+func showRequest(v *Request) (any, error) {
+	request, err := runOp(v, api.Do.GetConnectionRequest, api.None{}, v.ID)
 	if err != nil {
 		return nil, err
 	}
-	shown := requestOf{ConnectionRequest: request, Provider: providerAt(request.Issuer), Begins: formOf(request)}
+	data := connectionRequestData{ConnectionRequest: request, Provider: providerForIssuer(request.Issuer), Begins: encodeForm(request)}
 	var names []string
 	for _, domain := range request.Domains {
 		names = append(names, domain.Name)
 	}
-	shown.Begins.Set("domains", strings.Join(names, "\n"))
-	return shown, nil
+	data.Begins.Set("domains", strings.Join(names, "\n"))
+	return data, nil
 }
 
-func editRequest(v *Visit) (Done, error) {
-	shown, err := showRequest(v)
+func editRequest(v *Request) (Result, error) {
+	data, err := showRequest(v)
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	_, err = askWith(v, api.Do.EditConnectionRequest, saidOver(v, shown.(requestOf).Begins), v.ID)
-	return Done{Text: "Saved. The request is a draft again."}, err
+	_, err = runForm(v, api.Do.EditConnectionRequest, mergeConnectionForm(v, data.(connectionRequestData).Begins), v.ID)
+	return Result{Text: "Saved. The request is a draft again."}, err
 }
 
-func checkRequest(v *Visit) (Done, error) {
-	found, err := ask(v, api.Do.CheckConnectionRequest, api.None{}, v.ID)
+func checkRequest(v *Request) (Result, error) {
+	discovery, err := runOp(v, api.Do.CheckConnectionRequest, api.None{}, v.ID)
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	shown, err := showRequest(v)
+	data, err := showRequest(v)
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	request := shown.(requestOf)
-	request.Discovery = &found
-	return Done{File: "request", Once: request}, nil
+	request := data.(connectionRequestData)
+	request.Discovery = &discovery
+	return Result{File: "request", Data: request}, nil
 }
 
-func testRequest(v *Visit) (Done, error) {
-	request, err := ask(v, api.Do.GetConnectionRequest, api.None{}, v.ID)
+func testRequest(v *Request) (Result, error) {
+	request, err := runOp(v, api.Do.GetConnectionRequest, api.None{}, v.ID)
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	ledger, err := v.Console.TryConnectionRequest(v, v.At(v.ID))
-	return Done{Trial: &Trial{ledger, v.ID, request.Connection}}, err
+	ledger, err := v.Console.TryConnectionRequest(v, v.NewCall(v.ID))
+	return Result{TestSignIn: &TestSignInSetup{ledger, v.ID, request.Connection}}, err
 }
 
 // activateRequest says what is still missing.
-func activateRequest(v *Visit) (Done, error) {
-	request, err := askWith(v, api.Do.ActivateConnectionRequest, v.Form, v.ID)
+func activateRequest(v *Request) (Result, error) {
+	request, err := runForm(v, api.Do.ActivateConnectionRequest, v.Form, v.ID)
 	if err != nil {
-		return Done{}, err
+		return Result{}, err
 	}
-	connections, err := ask(v, api.Do.ListConnections, api.None{})
-	missing, ahead := strings.Join(requestOf{ConnectionRequest: request}.Missing(), ", "), aheadOf(connections.Connections, request.Connection)
+	connections, err := runOp(v, api.Do.ListConnections, api.None{})
+	missing, shadowedBy := strings.Join(connectionRequestData{ConnectionRequest: request}.Missing(), ", "), shadowingConnection(connections.Connections, request.Connection)
 	switch {
 	case request.Refused:
-		return Done{Text: "The connection is enabled, but your identity provider rejects this client ID or secret. Check them there."}, err
+		return Result{Text: "The connection is enabled, but your identity provider rejects this client ID or secret. Check them there."}, err
 	case missing != "":
-		return Done{Text: "The connection is enabled. It will be used when these domains are verified: %s.", About: []any{missing}}, err
-	case ahead != "":
-		return Done{Text: "The connection is enabled but not used, because all your domains belong to %s. Choose the domains for this connection.", About: []any{ahead}}, err
+		return Result{Text: "The connection is enabled. It will be used when these domains are verified: %s.", Args: []any{missing}}, err
+	case shadowedBy != "":
+		return Result{Text: "The connection is enabled but not used, because all your domains belong to %s. Choose the domains for this connection.", Args: []any{shadowedBy}}, err
 	default:
-		return Done{Text: "Single sign-on is enabled. People now sign in through your identity provider."}, err
+		return Result{Text: "Single sign-on is enabled. People now sign in through your identity provider."}, err
 	}
 }

@@ -7,14 +7,14 @@ import (
 )
 
 var teamPages = []Page{
-	{Path: "/teams", Title: "Teams", File: "teams", Group: "Access", For: api.Do.ListTeams, Show: teams, Acts: map[string]Act{
+	{Path: "/teams", Title: "Teams", File: "teams", Group: "Access", Requires: api.Do.ListTeams, Show: showTeams, Actions: map[string]Action{
 		"create": createTeam,
 	}},
-	{Path: "/teams/:id", Title: "Team", File: "team", Group: noMenu, For: api.Do.GetTeam, Call: api.Do.ListTeamMembers, Show: team, Acts: map[string]Act{
-		"put":    submit(api.Do.PutTeamMember, Done{Text: "The role was assigned."}, "user"),
-		"remove": press(api.Do.RemoveTeamMember, Done{Text: "The manual assignment was removed."}, "user"),
-		"rename": submit(api.Do.UpdateTeam, Done{Text: "The name was changed."}),
-		"delete": press(api.Do.DeleteTeam, Done{Text: "The team was deleted.", To: "/teams"}),
+	{Path: "/teams/:id", Title: "Team", File: "team", Group: noMenu, Requires: api.Do.GetTeam, APICall: api.Do.ListTeamMembers, Show: showTeam, Actions: map[string]Action{
+		"put":    formAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user"),
+		"remove": buttonAction(api.Do.RemoveTeamMember, Result{Text: "The manual assignment was removed."}, "user"),
+		"rename": formAction(api.Do.UpdateTeam, Result{Text: "The name was changed."}),
+		"delete": buttonAction(api.Do.DeleteTeam, Result{Text: "The team was deleted.", Redirect: "/teams"}),
 	}},
 }
 
@@ -25,18 +25,18 @@ type teamList struct {
 	Next   string
 }
 
-func teams(v *Visit) (any, error) {
-	found, err := askWith(v, api.Do.ListTeams, v.Query)
-	return teamList{Teams: found, Search: v.Query.Get("search"), Next: v.next("/teams", found.NextPage)}, err
+func showTeams(v *Request) (any, error) {
+	found, err := runForm(v, api.Do.ListTeams, v.Query)
+	return teamList{Teams: found, Search: v.Query.Get("search"), Next: v.nextPageURL("/teams", found.NextPage)}, err
 }
 
-func createTeam(v *Visit) (Done, error) {
-	team, err := askWith(v, api.Do.CreateTeam, v.Form)
-	return Done{Text: "%s was created.", About: []any{team.Name}, To: "/teams/" + team.ID}, err
+func createTeam(v *Request) (Result, error) {
+	team, err := runForm(v, api.Do.CreateTeam, v.Form)
+	return Result{Text: "%s was created.", Args: []any{team.Name}, Redirect: "/teams/" + team.ID}, err
 }
 
-// oneTeam is what team shows.
-type oneTeam struct {
+// teamData is what team shows.
+type teamData struct {
 	api.Team
 	People []teamMember
 	Next   string
@@ -50,20 +50,20 @@ type teamMember struct {
 	ByHand  bool // they were given something that can be taken back
 }
 
-func team(v *Visit) (any, error) {
-	found, err := ask(v, api.Do.GetTeam, api.None{}, v.ID)
+func showTeam(v *Request) (any, error) {
+	found, err := runOp(v, api.Do.GetTeam, api.None{}, v.ID)
 	if err != nil {
 		return nil, err
 	}
-	members, err := askWith(v, api.Do.ListTeamMembers, v.Query, v.ID)
+	members, err := runForm(v, api.Do.ListTeamMembers, v.Query, v.ID)
 	if err != nil {
 		return nil, err
 	}
-	shown := oneTeam{Team: found, Next: v.next("/teams/"+v.ID, members.NextPage), All: api.Do.ListTeams.May(v.Caller)}
+	data := teamData{Team: found, Next: v.nextPageURL("/teams/"+v.ID, members.NextPage), All: api.Do.ListTeams.Allows(v.Caller)}
 	for _, m := range members.Members {
-		grouped := func(r api.Reason) bool { return r.Group != nil }
-		given := func(r api.Reason) bool { return r.Kind == "grant" || r.Kind == "override" }
-		shown.People = append(shown.People, teamMember{m, slices.ContainsFunc(m.Why, grouped), slices.ContainsFunc(m.Why, given)})
+		isFromGroup := func(r api.Reason) bool { return r.Group != nil }
+		isManual := func(r api.Reason) bool { return r.Kind == "grant" || r.Kind == "override" }
+		data.People = append(data.People, teamMember{m, slices.ContainsFunc(m.Why, isFromGroup), slices.ContainsFunc(m.Why, isManual)})
 	}
-	return shown, nil
+	return data, nil
 }

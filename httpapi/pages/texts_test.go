@@ -15,10 +15,10 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-func TestTexts_areTranslated(t *testing.T) { uitest.Translated(t, "*.go") }
+func TestTexts_areTranslated(t *testing.T) { uitest.CheckTranslated(t, "*.go") }
 
 // The notes of the guides are in every language, and each field of a guide has an address.
-func TestProviders(t *testing.T) {
+func TestProviderGuides_areCompleteAndTranslated(t *testing.T) {
 	setup := api.ConnectionSetup{RedirectURI: "r", PostLogoutURI: "p", InitiateURI: "i", BackChannelURI: "b", FrontChannelURI: "f"}
 	for _, p := range idp.All {
 		for _, text := range slices.Concat(p.SignIn.Notes, p.Sync.Notes) {
@@ -40,22 +40,22 @@ func TestProviders(t *testing.T) {
 }
 
 // What the ledger writes into the audit log has words: its events, and the fields that a change names.
-func TestAudit_hasWords(t *testing.T) {
+func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 	event, english, found := regexp.MustCompile(`^[a-z]+\.[a-z_]+$`), ui.New().LanguageFor("en", ""), 0
-	uitest.Inspect(t, func(n ast.Node, at token.Position) bool {
-		for _, told := range toldBy(n) {
-			if text, ok := uitest.Constant(told); ok && event.MatchString(text) {
+	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {
+		for _, expr := range auditEventCandidates(n) {
+			if text, ok := uitest.StringConstant(expr); ok && event.MatchString(text) {
 				if found++; auditEvents[text] == "" {
-					t.Errorf("%s: %s has no words", at, text)
+					t.Errorf("%s: %s has no words", pos, text)
 				}
 			}
 		}
 		if list, ok := n.(*ast.CompositeLit); ok {
 			if name, ok := list.Type.(*ast.Ident); ok && name.Name == "changes" {
 				for _, change := range list.Elts {
-					field, _ := uitest.Constant(change.(*ast.CompositeLit).Elts[0])
+					field, _ := uitest.StringConstant(change.(*ast.CompositeLit).Elts[0])
 					if found++; english.Label(field) == field {
-						t.Errorf("%s: %s has no words", at, field)
+						t.Errorf("%s: %s has no words", pos, field)
 					}
 				}
 			}
@@ -67,8 +67,8 @@ func TestAudit_hasWords(t *testing.T) {
 	}
 }
 
-// toldBy returns what may be an event of the audit log: what a rule tells, and what it keeps to tell.
-func toldBy(n ast.Node) []ast.Expr {
+// auditEventCandidates returns what may be an event of the audit log: what a rule tells, and what it keeps to tell.
+func auditEventCandidates(n ast.Node) []ast.Expr {
 	switch n := n.(type) {
 	case *ast.CallExpr:
 		if f, ok := n.Fun.(*ast.SelectorExpr); ok && strings.HasPrefix(f.Sel.Name, "tell") && len(n.Args) > 0 {

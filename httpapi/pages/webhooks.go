@@ -7,140 +7,140 @@ import (
 )
 
 var (
-	webhookPages       = webhookPagesOf(api.Do.EventOperations, api.Do.WebhookOperations, groupLogs, "Settings")
-	regionWebhookPages = webhookPagesOf(api.Do.Region.EventOperations, api.Do.Region.WebhookOperations, "", "")
+	webhookPages       = newWebhookPages(api.Do.EventOperations, api.Do.WebhookOperations, groupLogs, "Settings")
+	regionWebhookPages = newWebhookPages(api.Do.Region.EventOperations, api.Do.Region.WebhookOperations, "", "")
 )
 
-// webhookPagesOf makes the pages of an organization, or of the region, with the groups of the menu that list events and webhooks.
-func webhookPagesOf(feed api.EventOperations, do api.WebhookOperations, logs, settings string) []Page {
+// newWebhookPages makes the pages of an organization, or of the region, with the groups of the menu that list events and webhooks.
+func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, settings string) []Page {
 	return []Page{
-		{Path: "/events", Title: "Events", File: "events", Group: logs, For: feed.ListEvents, Show: eventsOf(feed.ListEvents)},
-		{Path: "/webhooks", Title: "Webhooks", File: "webhooks", Group: settings, For: do.ListWebhooks, Show: webhooksOf(do.ListWebhooks), Acts: map[string]Act{
+		{Path: "/events", Title: "Events", File: "events", Group: logs, Requires: feed.ListEvents, Show: showEvents(feed.ListEvents)},
+		{Path: "/webhooks", Title: "Webhooks", File: "webhooks", Group: settings, Requires: do.ListWebhooks, Show: showWebhooks(do.ListWebhooks), Actions: map[string]Action{
 			"create": createWebhook(do.CreateWebhook),
 		}},
-		{Path: "/webhooks/:id", Title: "Webhook", File: "webhook", Group: noMenu, For: do.GetWebhook, Show: webhookOf(do.GetWebhook), Acts: map[string]Act{
-			"save":   submit(do.UpdateWebhook, Done{Text: "The webhook was updated."}),
+		{Path: "/webhooks/:id", Title: "Webhook", File: "webhook", Group: noMenu, Requires: do.GetWebhook, Show: showWebhook(do.GetWebhook), Actions: map[string]Action{
+			"save":   formAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
 			"rotate": createWebhook(do.RotateWebhookSecret),
-			"finish": stepWebhook(do.FinishWebhookRotation, api.None{}, "The rotation is finished. Events are signed with the new secret only."),
-			"start":  startWebhook(do.UpdateWebhook),
-			"skip":   stepWebhook(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
-			"test":   tryWebhook(do.TestWebhook),
-			"delete": sure(lostWebhook, press(do.DeleteWebhook, Done{Text: "The webhook was deleted.", To: "/webhooks"})),
-		}, CallsOut: true},
+			"finish": runWebhookOperation(do.FinishWebhookRotation, api.None{}, "The rotation is finished. Events are signed with the new secret only."),
+			"start":  resumeWebhook(do.UpdateWebhook),
+			"skip":   runWebhookOperation(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
+			"test":   sendTestEvent(do.TestWebhook),
+			"delete": withConfirmation(confirmDeleteWebhook, buttonAction(do.DeleteWebhook, Result{Text: "The webhook was deleted.", Redirect: "/webhooks"})),
+		}, CallsExternalHost: true},
 	}
 }
 
-// eventsShown is how many of the last events a page has.
-const eventsShown = 100
+// maxEventsShown is how many of the last events a page has.
+const maxEventsShown = 100
 
-// eventShown is an event with the name of whom it is about, and on the region's page that of the organization.
-type eventShown struct {
+// eventRow is an event with the name of whom it is about, and on the region's page that of the organization.
+type eventRow struct {
 	api.Event
-	Who doer
+	Who actorView
 	At  string
 }
 
-func eventsOf(list api.Operation[api.EventQuery, api.Events]) func(*Visit) (any, error) {
-	return func(v *Visit) (any, error) {
-		page, err := ask(v, list, api.EventQuery{Last: eventsShown, Size: eventsShown})
+func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (any, error) {
+	return func(v *Request) (any, error) {
+		page, err := runOp(v, list, api.EventQuery{Last: maxEventsShown, Size: maxEventsShown})
 		slices.Reverse(page.Events)
-		visits := map[string]*Visit{v.Organization.ID: v} // of the organizations, by id
-		people := make(map[string]doer)
-		shown := make([]eventShown, len(page.Events))
+		visits := map[string]*Request{v.Organization.ID: v} // of the organizations, by id
+		actors := make(map[string]actorView)
+		rows := make([]eventRow, len(page.Events))
 		for i, event := range page.Events {
-			at := visits[event.Organization]
-			if at == nil {
-				at = v.in(event.Organization)
-				visits[event.Organization] = at
+			scoped := visits[event.Organization]
+			if scoped == nil {
+				scoped = v.inOrganization(event.Organization)
+				visits[event.Organization] = scoped
 			}
-			shown[i].Event = event
-			if at != v {
-				shown[i].At = at.Organization.Name
+			rows[i].Event = event
+			if scoped != v {
+				rows[i].At = scoped.Organization.Name
 			}
 			if event.User != nil {
-				shown[i].Who = at.actor("user:"+event.User.ID, people)
-				if shown[i].Who.URL == "" && event.User.UserName != "" { // somebody who is gone
-					shown[i].Who.Name = event.User.UserName
+				rows[i].Who = scoped.lookupActor("user:"+event.User.ID, actors)
+				if rows[i].Who.URL == "" && event.User.UserName != "" { // somebody who is gone
+					rows[i].Who.Name = event.User.UserName
 				}
 			}
 		}
-		return shown, err
+		return rows, err
 	}
 }
 
-// in returns the visit of a page of the region, as one of a page of an organization's.
-func (v *Visit) in(organization string) *Visit {
-	at := *v
-	at.Organization = Organization{ID: organization}
-	if o, err := ask(&at, api.Do.GetOrganization, api.None{}); err == nil {
-		at.Organization.Slug, at.Organization.Name = o.Slug, o.Name
+// inOrganization returns the visit of a page of the region, as one of a page of an organization's.
+func (v *Request) inOrganization(organization string) *Request {
+	scoped := *v
+	scoped.Organization = Organization{ID: organization}
+	if o, err := runOp(&scoped, api.Do.GetOrganization, api.None{}); err == nil {
+		scoped.Organization.Slug, scoped.Organization.Name = o.Slug, o.Name
 	}
-	return &at
+	return &scoped
 }
 
-// webhookList is what webhooks shows, webhookShown what webhook does. Begins is what the form has at first.
+// webhookList is what webhooks shows, webhookData what webhook does. Begins is what the form has at first.
 type (
 	webhookList struct {
 		api.Webhooks
 		Begins api.WebhookFields
 	}
-	webhookShown struct {
+	webhookData struct {
 		api.Webhook
 		Begins api.WebhookFields
 	}
 )
 
-func webhooksOf(list api.Operation[api.None, api.Webhooks]) func(*Visit) (any, error) {
-	return func(v *Visit) (any, error) {
-		webhooks, err := ask(v, list, api.None{})
+func showWebhooks(list api.Operation[api.None, api.Webhooks]) func(*Request) (any, error) {
+	return func(v *Request) (any, error) {
+		webhooks, err := runOp(v, list, api.None{})
 		return webhookList{Webhooks: webhooks}, err
 	}
 }
 
-func webhookOf(get api.Operation[api.None, api.Webhook]) func(*Visit) (any, error) {
-	return func(v *Visit) (any, error) {
-		webhook, err := ask(v, get, api.None{}, v.ID)
-		return webhookShown{webhook, webhook.WebhookFields}, err
+func showWebhook(get api.Operation[api.None, api.Webhook]) func(*Request) (any, error) {
+	return func(v *Request) (any, error) {
+		webhook, err := runOp(v, get, api.None{}, v.ID)
+		return webhookData{webhook, webhook.WebhookFields}, err
 	}
 }
 
 // createWebhook makes a webhook or gives one a new secret, and shows that once.
-func createWebhook[In any](make api.Operation[In, api.CreatedWebhook]) Act {
-	return func(v *Visit) (Done, error) {
-		made, err := askWith(v, make, v.Form, v.ID)
-		return Done{Once: secretShown{Name: made.Name, Secret: string(made.Secret)}, File: "key", Made: true}, err
+func createWebhook[In any](op api.Operation[In, api.CreatedWebhook]) Action {
+	return func(v *Request) (Result, error) {
+		created, err := runForm(v, op, v.Form, v.ID)
+		return Result{Data: keySecret{Name: created.Name, Secret: string(created.Secret)}, File: "key", Created: true}, err
 	}
 }
 
-// startWebhook lets a webhook go on that its receiver stopped.
-func startWebhook(change api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Act {
-	return func(v *Visit) (Done, error) {
-		started, err := api.Named[api.WebhookFields](map[string]bool{"paused": false})
+// resumeWebhook lets a webhook go on that its receiver stopped.
+func resumeWebhook(update api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Action {
+	return func(v *Request) (Result, error) {
+		patch, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})
 		if err == nil {
-			_, err = ask(v, change, started, v.ID)
+			_, err = runOp(v, update, patch, v.ID)
 		}
-		return Done{Text: "The webhook was restarted."}, err
+		return Result{Text: "The webhook was restarted."}, err
 	}
 }
 
-func stepWebhook[In any](step api.Operation[In, api.Webhook], in In, said string) Act {
-	return func(v *Visit) (Done, error) {
-		_, err := ask(v, step, in, v.ID)
-		return Done{Text: said}, err
+func runWebhookOperation[In any](op api.Operation[In, api.Webhook], in In, successText string) Action {
+	return func(v *Request) (Result, error) {
+		_, err := runOp(v, op, in, v.ID)
+		return Result{Text: successText}, err
 	}
 }
 
-func tryWebhook(try api.Operation[api.None, api.Delivery]) Act {
-	return func(v *Visit) (Done, error) {
-		tried, err := ask(v, try, api.None{}, v.ID)
-		if tried.Status == 0 {
-			return Done{Text: "No response: %s", About: []any{Saying(tried.Problem)}}, err
+func sendTestEvent(op api.Operation[api.None, api.Delivery]) Action {
+	return func(v *Request) (Result, error) {
+		delivery, err := runOp(v, op, api.None{}, v.ID)
+		if delivery.Status == 0 {
+			return Result{Text: "No response: %s", Args: []any{APIMessage(delivery.Problem)}}, err
 		}
-		if tried.Problem != "" {
-			return Done{Text: "Response: %d after %d ms. %s", About: []any{tried.Status, tried.Took, Saying(tried.Problem)}}, err
+		if delivery.Problem != "" {
+			return Result{Text: "Response: %d after %d ms. %s", Args: []any{delivery.Status, delivery.Took, APIMessage(delivery.Problem)}}, err
 		}
-		return Done{Text: "Response: %d after %d ms.", About: []any{tried.Status, tried.Took}}, err
+		return Result{Text: "Response: %d after %d ms.", Args: []any{delivery.Status, delivery.Took}}, err
 	}
 }
 
-var lostWebhook = question{Title: "Delete the webhook?", Text: "No more events are sent to its address.", Button: "Delete"}
+var confirmDeleteWebhook = confirmPrompt{Title: "Delete the webhook?", Text: "No more events are sent to its address.", Button: "Delete"}

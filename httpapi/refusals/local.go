@@ -9,9 +9,9 @@ import (
 
 const pathLogin = "/login"
 
-// OfLocal returns the page of a refusal. All reasons of one class look the same, so that the page tells others
+// LocalPage returns the page of a refusal. All reasons of one class look the same, so that the page tells others
 // nothing about who exists.
-func OfLocal(refusal *local.Refusal) Page {
+func LocalPage(refusal *local.Refusal) Page {
 	switch refusal.Reason.Class() {
 	case local.ClassExpired:
 		return Page{http.StatusBadRequest, ui.Message{
@@ -26,7 +26,7 @@ func OfLocal(refusal *local.Refusal) Page {
 			Action: "Start again",
 		}}
 	case local.ClassSuspended:
-		return suspended()
+		return suspendedPage()
 	case local.ClassLink:
 		return Page{http.StatusNotFound, ui.Message{
 			Tone: ui.ToneNotice, Heading: "This link is no longer valid",
@@ -34,20 +34,20 @@ func OfLocal(refusal *local.Refusal) Page {
 			Advice: "Ask an owner of your organization, or the operator of this service, to send you a new one.",
 			Action: "Go to sign-in", Link: pathLogin,
 		}}
-	case local.ClassTakeBack:
+	case local.ClassUndoLink:
 		return Page{http.StatusNotFound, ui.Message{
 			Tone: ui.ToneNotice, Heading: "This link is no longer valid",
 			Text:   "It was already used, is older than a week, is incomplete, or the operator has changed the address since.",
 			Advice: "If somebody else has taken over the root account, tell the operator of this service, or another owner of your organization, at once.",
 			Action: "Go to sign-in", Link: pathLogin,
 		}}
-	case local.ClassNotYours:
+	case local.ClassNotLocal:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "No passkeys to manage",
 			Text:   "Passkeys and recovery codes are for people who sign in without an identity provider.",
 			Action: "Continue", Link: "/",
 		}}
-	case local.ClassMail:
+	case local.ClassEmail:
 		return Page{http.StatusServiceUnavailable, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "We cannot send a code right now",
 			Text:   "Our mail server is not responding. Your details are correct.",

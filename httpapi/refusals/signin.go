@@ -14,12 +14,12 @@ type Page struct {
 	Message ui.Message
 }
 
-// OfSignIn returns the page of a refusal. All reasons of one class look the same, so that the page tells others nothing
+// SignInPage returns the page of a refusal. All reasons of one class look the same, so that the page tells others nothing
 // about who exists; nothing that came from outside is on it.
-func OfSignIn(refusal *oidc.Refusal) Page {
+func SignInPage(refusal *oidc.Refusal) Page {
 	switch {
 	case refusal.Reason == oidc.ReasonSuspended:
-		return suspended()
+		return suspendedPage()
 	case refusal.Reason == oidc.ReasonPlan:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "Your plan does not include single sign-on",
@@ -63,7 +63,7 @@ func OfSignIn(refusal *oidc.Refusal) Page {
 			Action: "Try again",
 		}}
 	case refusal.Reason == oidc.ReasonNoCookies:
-		return NoCookies()
+		return NoCookiesPage()
 	case refusal.Reason == oidc.ReasonProviderDown:
 		return Page{http.StatusServiceUnavailable, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Your identity provider is not responding",
@@ -72,11 +72,11 @@ func OfSignIn(refusal *oidc.Refusal) Page {
 			Action: "Try again",
 		}}
 	}
-	return ofClass(refusal.Reason.Class())
+	return pageForClass(refusal.Reason.Class())
 }
 
-// suspended is for people whose organization is suspended, however they sign in: they have proved who they are.
-func suspended() Page {
+// suspendedPage is for people whose organization is suspended, however they sign in: they have proved who they are.
+func suspendedPage() Page {
 	return Page{http.StatusForbidden, ui.Message{
 		Tone: ui.ToneNotice, Heading: "Your organization is suspended",
 		Text:   "Nobody in your organization can use this service at the moment. Your account and your data are not deleted.",
@@ -85,21 +85,21 @@ func suspended() Page {
 	}}
 }
 
-// AnotherMay reports whether another account at the provider may have more luck.
-func AnotherMay(refusal *oidc.Refusal) bool {
+// MayWorkWithAnotherAccount reports whether another account at the provider may have more luck.
+func MayWorkWithAnotherAccount(refusal *oidc.Refusal) bool {
 	return refusal.Reason.Class() == oidc.ClassNotProvisioned && refusal.Reason != oidc.ReasonPlan && refusal.Reason != oidc.ReasonSuspended ||
 		refusal.Reason == oidc.ReasonProviderAccount || refusal.Provider == "access_denied"
 }
 
-// ComesAgain reports whether a callback may be one that came before, by "back" or "reload" say.
-func ComesAgain(refusal *oidc.Refusal) bool {
-	return refusal.Again != nil || slices.Contains([]oidc.Reason{
+// MayBeRepeatedCallback reports whether a callback may be one that came before, by "back" or "reload" say.
+func MayBeRepeatedCallback(refusal *oidc.Refusal) bool {
+	return refusal.Retry != nil || slices.Contains([]oidc.Reason{
 		oidc.ReasonReplayed, oidc.ReasonTransactionMissing, oidc.ReasonTransactionExpired,
 	}, refusal.Reason)
 }
 
-// NoCookies is for a browser that brings back none of the cookies that it was given.
-func NoCookies() Page {
+// NoCookiesPage is for a browser that brings back none of the cookies that it was given.
+func NoCookiesPage() Page {
 	return Page{http.StatusBadRequest, ui.Message{
 		Tone: ui.ToneNotice, Heading: "Cookies are required",
 		Text:   "Your browser did not accept our cookie, so we cannot complete your sign-in.",
@@ -108,7 +108,7 @@ func NoCookies() Page {
 	}}
 }
 
-func ofClass(class oidc.Class) Page {
+func pageForClass(class oidc.Class) Page {
 	switch class {
 	case oidc.ClassInvalid:
 		return Page{http.StatusBadRequest, ui.Message{

@@ -8,18 +8,18 @@ import (
 
 // AccessOperations are those about what groups lead to, and what was given by hand.
 type AccessOperations struct {
-	GetAccess          Operation[None, Access]                      `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
-	PreviewAccess      Operation[AccessTrial, AccessPreview]        `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access with other group mappings" is:"large" more:"Nothing is changed. The people come by page; the counts are those of all."`
-	PutAccess          Operation[AccessChange, Access]              `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Wants the digest of their preview, and is refused where they would change something else by now: the problem has the present preview."`
-	TakeOverGroups     Operation[TakeOver, Access]                  `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups of the same name" more:"For an identity provider that deletes a group and makes it again without its externalId."`
-	ListAccessVersions Operation[None, AccessVersions]              `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List earlier group mappings that can be restored, newest first" is:"refuses=404" more:"Putting some back is a change like any other: preview them, then put them."`
-	ListGroups         Operation[GroupQuery, Groups]                `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the groups that the identity provider sent, and what each leads to"`
-	DeleteGroup        Operation[None, None]                        `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group that an identity provider left behind" is:"refuses=409" more:"Refused unless SCIM is off."`
-	GetUserAccess      Operation[None, UserAccess]                  `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Tell a user's roles and teams, and why the user has each"`
-	ExplainUserAccess  Operation[AccessQuestion, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Tell why a user has one role or team, or why not"`
-	ListRolesToGive    Operation[None, Roles]                       `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the roles that people can be given beside owner and administrator"`
-	GiveRole           Operation[RoleGiven, UserAccess]             `call:"PUT /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Give a user a role in the organization by hand" more:"owner, administrator, or a role of the region. Of owner and administrator a user is given one."`
-	TakeRole           Operation[None, None]                        `call:"DELETE /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Take back a role that a user was given by hand"`
+	GetAccess          Operation[None, Access]                        `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
+	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access with other group mappings" is:"large" more:"Nothing is changed. The people come by page; the counts are those of all."`
+	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Wants the digest of their preview, and is refused where they would change something else by now: the problem has the present preview."`
+	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups of the same name" more:"For an identity provider that deletes a group and makes it again without its externalId."`
+	ListAccessVersions Operation[None, AccessVersions]                `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List earlier group mappings that can be restored, newest first" is:"refuses=404" more:"Putting some back is a change like any other: preview them, then put them."`
+	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the groups that the identity provider sent, and what each leads to"`
+	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group that an identity provider left behind" is:"refuses=409" more:"Refused unless SCIM is off."`
+	GetUserAccess      Operation[None, UserAccess]                    `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Tell a user's roles and teams, and why the user has each"`
+	ExplainUserAccess  Operation[ExplanationQuery, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Tell why a user has one role or team, or why not"`
+	ListRolesToGive    Operation[None, Roles]                         `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the roles that people can be given beside owner and administrator"`
+	GiveRole           Operation[RoleGiven, UserAccess]               `call:"PUT /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Give a user a role in the organization by hand" more:"owner, administrator, or a role of the region. Of owner and administrator a user is given one."`
+	TakeRole           Operation[None, None]                          `call:"DELETE /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Take back a role that a user was given by hand"`
 }
 
 // AccessFields is how the identity provider's groups lead to teams and roles.
@@ -183,8 +183,8 @@ type UserAccess struct {
 	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"Groups of the user that make no team, because the filter leaves them out."`
 }
 
-// AccessQuestion asks about one role or team of a user.
-type AccessQuestion struct {
+// ExplanationQuery asks about one role or team of a user.
+type ExplanationQuery struct {
 	Of string `json:"of" is:"required text=name" doc:"A role's id, or else a team's id or name."`
 }
 

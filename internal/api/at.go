@@ -17,19 +17,19 @@ const (
 	Operator                           // runs the region: has the operator's token
 )
 
-// May reports whether somebody may do what is for least and those above it. Break-glass sessions and administrators are side by side: an
+// AtLeast reports whether somebody may do what is for least and those above it. Break-glass sessions and administrators are side by side: an
 // owner may do what either may. All but the operator act in their own organization only.
-func (a Authority) May(least Authority) bool {
-	if a == BreakGlass || least == BreakGlass {
-		return a == least || a >= Owner
+func (a Authority) AtLeast(required Authority) bool {
+	if a == BreakGlass || required == BreakGlass {
+		return a == required || a >= Owner
 	}
-	return a >= least && a != 0
+	return a >= required && a != 0
 }
 
-// Need is what an operation requires of its caller: an authority and, if the caller has a list of rights, this right.
-type Need struct {
-	Least Authority // of those that may; those above it may, too
-	Right string    // "people:read": a subject, and read, set-up or write
+// Permission is what an operation requires of its caller: an authority and, if the caller has a list of rights, this right.
+type Permission struct {
+	MinAuthority Authority // of those that may; those above it may, too
+	Scope        string    // "people:read": a subject, and read, set-up or write
 }
 
 // Caller is the person or key that runs an operation.
@@ -47,19 +47,21 @@ type Caller struct {
 	ReturnURL     string   // where a guest goes in the end; "": nowhere
 }
 
-// May reports whether the caller may do what has this need, where the caller acts.
-func (c *Caller) May(need Need) bool { return c.Authority.May(need.Least) && c.Has(need.Right) }
+// Can reports whether the caller may do what has this need, where the caller acts.
+func (c *Caller) Can(perm Permission) bool {
+	return c.Authority.AtLeast(perm.MinAuthority) && c.HasScope(perm.Scope)
+}
 
-// ActsIn reports whether the caller may ask about an organization, and see that it is there.
-func (c *Caller) ActsIn(organization string) bool {
+// CanAccess reports whether the caller may ask about an organization, and see that it is there.
+func (c *Caller) CanAccess(organization string) bool {
 	if c.Authority == Operator {
 		return len(c.Organizations) == 0 || slices.Contains(c.Organizations, organization)
 	}
 	return c.Organization != "" && c.Organization == organization
 }
 
-// includedIn lists for a right those of other subjects that include it.
-var includedIn = map[string][]string{
+// impliedBy lists for a right those of other subjects that include it.
+var impliedBy = map[string][]string{
 	"sessions:write": {"people:write"},
 	"owners:write":   {"teams:write", "region:write"},
 	"backups:read":   {"region:read", "region:write"},
@@ -68,25 +70,25 @@ var includedIn = map[string][]string{
 	"nodes:write":    {"region:write"},
 }
 
-// Has reports whether the caller has a right. The right to write includes all others of its subject, and the right to set up includes
-// reading. Some rights include those of another subject, see includedIn.
-func (c *Caller) Has(right string) bool {
-	has := func(right string) bool { return slices.Contains(c.Rights, right) }
-	subject, does, _ := strings.Cut(right, ":")
-	return len(c.Rights) == 0 || has(right) || has(subject+":write") || does == "read" && has(subject+":set-up") ||
-		slices.ContainsFunc(includedIn[right], has)
+// HasScope reports whether the caller has a right. The right to write includes all others of its subject, and the right to set up includes
+// reading. Some rights include those of another subject, see impliedBy.
+func (c *Caller) HasScope(scope string) bool {
+	has := func(scope string) bool { return slices.Contains(c.Rights, scope) }
+	subject, action, _ := strings.Cut(scope, ":")
+	return len(c.Rights) == 0 || has(scope) || has(subject+":write") || action == "read" && has(subject+":set-up") ||
+		slices.ContainsFunc(impliedBy[scope], has)
 }
 
-// MayChangeOwners reports whether the caller may create, change and remove owners. A caller without an authority is the region itself, or
+// CanChangeOwners reports whether the caller may create, change and remove owners. A caller without an authority is the region itself, or
 // a person who changes their own record.
-func (c *Caller) MayChangeOwners() bool {
-	return c.Authority == 0 || c.May(Need{Owner, "owners:write"})
+func (c *Caller) CanChangeOwners() bool {
+	return c.Authority == 0 || c.Can(Permission{Owner, "owners:write"})
 }
 
-// At is the caller of an operation, and its subject: what an operation needs besides what is sent.
-type At struct {
+// Call is the caller of an operation, and its subject: what an operation needs besides what is sent.
+type Call struct {
 	Caller
 	Organization string // "" for what is about the whole region
 	ID           string // of what the operation is about, within the organization or the region; "" for a list, and where it is made
-	Below        string // of what is asked about within that; "" mostly
+	ChildID      string // of what is asked about within that; "" mostly
 }

@@ -40,12 +40,12 @@ type UserAttribute struct {
 
 // Text returns the value as people read it: a text, or a list of texts, without quotes.
 func (a *UserAttribute) Text() string {
-	one, several := "", []string(nil)
+	single, list := "", []string(nil)
 	switch {
-	case json.Unmarshal(a.Value, &one) == nil:
-		return one
-	case json.Unmarshal(a.Value, &several) == nil:
-		return strings.Join(several, ", ")
+	case json.Unmarshal(a.Value, &single) == nil:
+		return single
+	case json.Unmarshal(a.Value, &list) == nil:
+		return strings.Join(list, ", ")
 	}
 	return string(a.Value)
 }

@@ -21,7 +21,7 @@ type BackupWarning struct {
 	Code string `json:"code" is:"enum=data_volume|unchecked|earlier_backups" doc:"data_volume: the backups are on the volume of the node's data. unchecked: the leader cannot check the location, and takes no backups. earlier_backups: the location has backups of an earlier region, so the leader takes none."`
 }
 
-// BackupOnDataVolume is a code of BackupWarning. The others are those of backup.Block.
+// BackupOnDataVolume is a code of BackupWarning. The others are those of backup.BlockReason.
 const BackupOnDataVolume = "data_volume"
 
 // BackupProgress is a line of the response while a backup is taken.

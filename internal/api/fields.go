@@ -14,15 +14,15 @@ type Field struct {
 	Rules               map[string]string // the words of its tag "is", and what follows their "="
 }
 
-// Is reports whether its tag "is" has a word.
-func (f *Field) Is(word string) bool {
-	_, ok := f.Rules[word]
+// HasRule reports whether its tag "is" has a word.
+func (f *Field) HasRule(name string) bool {
+	_, ok := f.Rules[name]
 	return ok
 }
 
 // FieldsOf lists the fields of a struct that JSON has, those of embedded structs in their place. An object within it is one field, unless
 // open is given and says that its own fields are listed instead.
-func FieldsOf(t reflect.Type, open func(reflect.StructField) bool) []Field {
+func FieldsOf(t reflect.Type, expand func(reflect.StructField) bool) []Field {
 	var all []Field
 	for i := range t.NumField() {
 		f := Field{StructField: t.Field(i), Rules: make(map[string]string)}
@@ -34,12 +34,12 @@ func FieldsOf(t reflect.Type, open func(reflect.StructField) bool) []Field {
 		if inner.Kind() == reflect.Pointer {
 			inner = inner.Elem()
 		}
-		object := inner.Kind() == reflect.Struct && inner != reflect.TypeFor[time.Time]()
-		if name == "" || object && open != nil && open(f.StructField) {
-			for _, within := range FieldsOf(inner, open) {
-				within.Path = strings.TrimPrefix(name+"."+within.Path, ".")
-				within.Index = append([]int{i}, within.Index...)
-				all = append(all, within)
+		isObject := inner.Kind() == reflect.Struct && inner != reflect.TypeFor[time.Time]()
+		if name == "" || isObject && expand != nil && expand(f.StructField) {
+			for _, nested := range FieldsOf(inner, expand) {
+				nested.Path = strings.TrimPrefix(name+"."+nested.Path, ".")
+				nested.Index = append([]int{i}, nested.Index...)
+				all = append(all, nested)
 			}
 			continue
 		}

@@ -17,13 +17,13 @@ func TestFieldsOf(t *testing.T) {
 		Box *Inner    `json:"box,omitempty"`
 		At  time.Time `json:"at"`
 	}
-	of := reflect.TypeFor[outer]()
-	opened := FieldsOf(of, func(reflect.StructField) bool { return true })
-	for want, fields := range map[string][]Field{"size box at": FieldsOf(of, nil), "size box.size at": opened} {
+	typ := reflect.TypeFor[outer]()
+	expanded := FieldsOf(typ, func(reflect.StructField) bool { return true })
+	for want, fields := range map[string][]Field{"size box at": FieldsOf(typ, nil), "size box.size at": expanded} {
 		var paths []string
 		for _, f := range fields {
 			paths = append(paths, f.Path)
-			if f.Optional != (f.Path == "box") || f.Is("required") != strings.HasSuffix(f.Path, "size") {
+			if f.Optional != (f.Path == "box") || f.HasRule("required") != strings.HasSuffix(f.Path, "size") {
 				t.Errorf("%s: %+v", want, f)
 			}
 		}
@@ -31,8 +31,8 @@ func TestFieldsOf(t *testing.T) {
 			t.Errorf("%s, not %s", got, want)
 		}
 	}
-	box := reflect.ValueOf(outer{Inner: Inner{1}, Box: &Inner{2}}).FieldByIndex(opened[1].Index)
-	if box.Int() != 2 || opened[1].Rules["max"] != "9" {
-		t.Errorf("the size of the box is %v, by %v", box, opened[1].Rules)
+	box := reflect.ValueOf(outer{Inner: Inner{1}, Box: &Inner{2}}).FieldByIndex(expanded[1].Index)
+	if box.Int() != 2 || expanded[1].Rules["max"] != "9" {
+		t.Errorf("the size of the box is %v, by %v", box, expanded[1].Rules)
 	}
 }

@@ -23,11 +23,11 @@ type Loss struct {
 	Restored    int       `json:"restored" doc:"Places in groups that were restored and still stand beside what the identity provider says, and teams and roles that were given back."`
 	RestoredBy  string    `json:"restored_by,omitempty" label:"restored by"`
 	Until       time.Time `json:"restorable_until" label:"restorable until"`
-	Because               // what took something from the most people
+	LossCause             // what took something from the most people
 }
 
-// Because says what took something away.
-type Because struct {
+// LossCause says what took something away.
+type LossCause struct {
 	Why string `json:"why,omitempty" doc:"What took it away, in words; of a loss, what took something from the most people."`
 
 	Reason string `json:"-"` // Why before its values are filled in, for other languages
@@ -56,7 +56,7 @@ type LossStep struct {
 	Request string    `json:"request_id,omitempty" doc:"Of the first request."`
 	Group   string    `json:"group_id,omitempty" doc:"Through which it was lost."`
 	People  int       `json:"people"`
-	Because
+	LossCause
 }
 
 // LossOfUser is what somebody lost.
@@ -79,7 +79,7 @@ type LostThing struct {
 	At      *time.Time `json:"at,omitempty" doc:"Not known of what was lost before v0.6."`
 	Actor   string     `json:"actor,omitempty" label:"by"`
 	Request string     `json:"request_id,omitempty" label:"request" doc:"Of the identity provider's request that did it."`
-	Because
+	LossCause
 }
 
 // LostGroup is a group in which somebody lost their place.

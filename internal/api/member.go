@@ -40,7 +40,7 @@ type RemovedMember struct {
 	By      string    `json:"by,omitempty" doc:"Who removed it."`
 }
 
-// Successor says who is to lead.
-type Successor struct {
+// LeaderTransfer says who is to lead.
+type LeaderTransfer struct {
 	To *string `json:"to,omitempty" is:"text=word" doc:"A member's id or its node name. Default: any voter that answers."`
 }

@@ -65,52 +65,52 @@ type Operations struct {
 }
 
 // Do has the operations of the API by their names, as in api.Do.CreateRole.
-var Do, rows = describe()
+var Do, specs = buildOperations()
 
-// Rows lists the operations of the API.
-func Rows() []Row { return rows }
+// Specs lists the operations of the API.
+func Specs() []Spec { return specs }
 
 // Operation is one of the API. In is what is sent, as a body or a query, and Out what is answered. It has no methods of its own: every
 // package that mentions Do would compile them for all operations.
 type Operation[In, Out any] struct {
-	Row
+	Spec
 	_ [0]*In
 	_ [0]*Out
 }
 
-// Row is what there is to say of an operation.
-type Row struct {
+// Spec is what there is to say of an operation.
+type Spec struct {
 	ID      string // createRole
 	Chapter string // of the OpenAPI document
 	Method  string
 	Path    string // /api/v1/roles/:role
-	Need
+	Permission
 	Summary     string
 	Description string
 	In, Out     reflect.Type
 
-	Made       bool
-	Status     int // of success; 0: as it follows from the rest
-	Media      string
-	FromQuery  bool
-	Large      bool
-	Waits      bool
-	AsksOthers bool
-	AfterMove  bool
-	Refusals   []int
+	Creates           bool
+	Status            int // of success; 0: as it follows from the rest
+	MediaType         string
+	FromQuery         bool
+	Large             bool
+	LongRunning       bool
+	CallsExternalHost bool
+	AfterMove         bool
+	ErrorStatuses     []int
 }
 
-// May reports whether somebody may run the operation, where they act.
-func (r Row) May(caller Caller) bool { return caller.May(r.Need) }
+// Allows reports whether somebody may run the operation, where they act.
+func (s Spec) Allows(caller Caller) bool { return caller.Can(s.Permission) }
 
-// Address returns method and path of the operation, about an organization and something in it.
-func (r Row) Address(organization, id string) string {
-	path := strings.Replace(r.Path, OrganizationsPath+"/:id", OrganizationsPath+"/"+organization, 1)
-	if before, after, named := strings.Cut(path, "/:"); named {
-		_, below, _ := strings.Cut(after+"/", "/")
-		path = strings.TrimSuffix(before+"/"+id+"/"+below, "/")
+// Endpoint returns method and path of the operation, about an organization and something in it.
+func (s Spec) Endpoint(organization, id string) string {
+	path := strings.Replace(s.Path, OrganizationsPath+"/:id", OrganizationsPath+"/"+organization, 1)
+	if before, after, hasParam := strings.Cut(path, "/:"); hasParam {
+		_, rest, _ := strings.Cut(after+"/", "/")
+		path = strings.TrimSuffix(before+"/"+id+"/"+rest, "/")
 	}
-	return r.Method + " " + path
+	return s.Method + " " + path
 }
 
 // Base is where the API is, and OrganizationsPath where all that belongs to an organization is, below its id.
@@ -123,79 +123,79 @@ var authorities = map[string]Authority{
 	"": 0, "person": Person, "break-glass": BreakGlass, "administrator": Administrator, "owner": Owner, "operator": Operator,
 }
 
-// describe fills in the rows of all operations from their tags.
-func describe() (*Operations, []Row) {
+// buildOperations fills in the rows of all operations from their tags.
+func buildOperations() (*Operations, []Spec) {
 	all := new(Operations)
-	var rows []Row
-	var fill func(of reflect.Value, chapter string, region bool)
-	fill = func(of reflect.Value, chapter string, region bool) {
-		for i := range of.NumField() {
-			field := of.Type().Field(i)
+	var specs []Spec
+	var fill func(v reflect.Value, chapter string, region bool)
+	fill = func(v reflect.Value, chapter string, region bool) {
+		for i := range v.NumField() {
+			field := v.Type().Field(i)
 			if field.Tag.Get("call") == "" {
-				fill(of.Field(i), field.Tag.Get("chapter"), region || field.Name == "Region")
+				fill(v.Field(i), field.Tag.Get("chapter"), region || field.Name == "Region")
 				continue
 			}
-			row := rowOf(&field, chapter, region)
-			row.In, row.Out = field.Type.Field(1).Type.Elem().Elem(), field.Type.Field(2).Type.Elem().Elem()
-			of.Field(i).Field(0).Set(reflect.ValueOf(row))
-			rows = append(rows, row)
+			spec := parseSpec(&field, chapter, region)
+			spec.In, spec.Out = field.Type.Field(1).Type.Elem().Elem(), field.Type.Field(2).Type.Elem().Elem()
+			v.Field(i).Field(0).Set(reflect.ValueOf(spec))
+			specs = append(specs, spec)
 		}
 	}
 	fill(reflect.ValueOf(all).Elem(), "", false)
-	return all, rows
+	return all, specs
 }
 
-func rowOf(field *reflect.StructField, chapter string, region bool) Row {
+func parseSpec(field *reflect.StructField, chapter string, region bool) Spec {
 	method, path, _ := strings.Cut(field.Tag.Get("call"), " ")
-	may, right, _ := strings.Cut(field.Tag.Get("may"), " ")
-	least, known := authorities[may]
-	if !known {
-		panic("api: nobody is " + may)
+	authorityName, scope, _ := strings.Cut(field.Tag.Get("may"), " ")
+	minAuthority, ok := authorities[authorityName]
+	if !ok {
+		panic("api: nobody is " + authorityName)
 	}
-	r := Row{
-		ID: strings.ToLower(field.Name[:1]) + field.Name[1:], Chapter: chapter, Method: method, Path: Base + path, Need: Need{least, right},
+	spec := Spec{
+		ID: strings.ToLower(field.Name[:1]) + field.Name[1:], Chapter: chapter, Method: method, Path: Base + path, Permission: Permission{minAuthority, scope},
 		Summary: field.Tag.Get("doc"), Description: field.Tag.Get("more"),
 	}
 	for rule := range strings.FieldsSeq(field.Tag.Get("is")) {
-		r.rule(strings.Cut(rule, "="))
+		spec.setOption(strings.Cut(rule, "="))
 	}
-	switch before, after, both := strings.Cut(r.Summary, "*"); {
+	switch before, after, hasPlaceholder := strings.Cut(spec.Summary, "*"); {
 	case region:
 		verb := 1 + strings.IndexFunc(field.Name[1:], unicode.IsUpper)
-		r.ID, r.Summary = r.ID[:verb]+"Region"+r.ID[verb:], before+"the region"+after
-		r.Least, r.AsksOthers = Operator, false // the operator may ask as often as necessary
-	case both:
-		r.Path, r.Summary = OrganizationsPath+"/:id"+path, before+"an organization"+after
+		spec.ID, spec.Summary = spec.ID[:verb]+"Region"+spec.ID[verb:], before+"the region"+after
+		spec.MinAuthority, spec.CallsExternalHost = Operator, false // the operator may ask as often as necessary
+	case hasPlaceholder:
+		spec.Path, spec.Summary = OrganizationsPath+"/:id"+path, before+"an organization"+after
 	}
-	return r
+	return spec
 }
 
-func (r *Row) rule(word, value string, _ bool) {
-	switch word {
+func (s *Spec) setOption(name, value string, _ bool) {
+	switch name {
 	case "made":
-		r.Made = true
+		s.Creates = true
 	case "status":
-		r.Status = numbers(value)[0]
+		s.Status = parseInts(value)[0]
 	case "media":
-		r.Media = value
+		s.MediaType = value
 	case "query":
-		r.FromQuery = true
+		s.FromQuery = true
 	case "large":
-		r.Large = true
+		s.Large = true
 	case "waits":
-		r.Waits = true
+		s.LongRunning = true
 	case "asks-others":
-		r.AsksOthers = true
+		s.CallsExternalHost = true
 	case "after-move":
-		r.AfterMove = true
+		s.AfterMove = true
 	case "refuses":
-		r.Refusals = numbers(value)
+		s.ErrorStatuses = parseInts(value)
 	default:
-		panic(fmt.Sprintf("api: %s is %q", r.ID, word))
+		panic(fmt.Sprintf("api: %s is %q", s.ID, name))
 	}
 }
 
-func numbers(text string) (all []int) {
+func parseInts(text string) (all []int) {
 	for word := range strings.SplitSeq(text, "|") {
 		number, err := strconv.Atoi(word)
 		if err != nil {
@@ -207,23 +207,23 @@ func numbers(text string) (all []int) {
 }
 
 // Method is how a service does what an operation asks for.
-type Method[In, Out any] = func(context.Context, At, In) (Out, error)
+type Method[In, Out any] = func(context.Context, Call, In) (Out, error)
 
-// Bound is an operation with the method that runs it, of whichever service.
-type Bound struct {
-	Row
+// Handler is an operation with the method that runs it, of whichever service.
+type Handler struct {
+	Spec
 	method any // a Method of the operation's types
 	// Run is for callers that do not know the types: read gets a pointer to what is sent, and out is one to what is answered.
-	Run func(ctx context.Context, at At, read func(in any) error) (out any, err error)
+	Run func(ctx context.Context, call Call, read func(in any) error) (out any, err error)
 }
 
 // Bind binds an operation to the method that runs it.
-func Bind[In, Out any](o Operation[In, Out], method Method[In, Out]) Bound {
-	return Bound{o.Row, method, func(ctx context.Context, at At, read func(any) error) (any, error) {
+func Bind[In, Out any](o Operation[In, Out], method Method[In, Out]) Handler {
+	return Handler{o.Spec, method, func(ctx context.Context, call Call, read func(any) error) (any, error) {
 		in, out := new(In), new(Out)
 		err := read(in)
 		if err == nil {
-			*out, err = method(ctx, at, *in)
+			*out, err = method(ctx, call, *in)
 		}
 		return out, err
 	}}
@@ -231,30 +231,30 @@ func Bind[In, Out any](o Operation[In, Out], method Method[In, Out]) Bound {
 
 // Runner has the methods of operations.
 type Runner interface {
-	// Bound returns an operation with its method, if the caller may have it run there.
-	Bound(operation Row, at At) (Bound, error)
+	// Authorize returns an operation with its method, if the caller may have it run there.
+	Authorize(operation Spec, call Call) (Handler, error)
 }
 
 // Run does what is asked if the caller may have it done.
-func Run[In, Out any](ctx context.Context, by Runner, o Operation[In, Out], at At, in In) (Out, error) {
-	bound, err := by.Bound(o.Row, at)
+func Run[In, Out any](ctx context.Context, runner Runner, o Operation[In, Out], call Call, in In) (Out, error) {
+	handler, err := runner.Authorize(o.Spec, call)
 	if err != nil {
 		return *new(Out), err
 	}
-	return bound.method.(Method[In, Out])(ctx, at, in)
+	return handler.method.(Method[In, Out])(ctx, call, in)
 }
 
 // Download is an answer of any length, which is made while it is sent.
 type Download struct {
 	Name  string // of the file; "": it is none
-	Write func(ctx context.Context, to io.WriteCloser) error
+	Write func(ctx context.Context, w io.WriteCloser) error
 	Flush bool // each write is sent at once
 }
 
-// FileOf is the Download of what is there already.
-func FileOf(name string, content []byte) Download {
-	return Download{Name: name, Write: func(_ context.Context, to io.WriteCloser) error {
-		_, err := to.Write(content)
+// NewFileDownload is the Download of what is there already.
+func NewFileDownload(name string, content []byte) Download {
+	return Download{Name: name, Write: func(_ context.Context, w io.WriteCloser) error {
+		_, err := w.Write(content)
 		return err
 	}}
 }

@@ -9,64 +9,64 @@ import (
 
 // Patch is the members of a T that a request names. The others stay as they are, also those of objects within it; lists are
 // replaced as a whole.
-type Patch[T any] struct{ members map[string]any }
+type Patch[T any] struct{ fields map[string]any }
 
-// Named returns a patch of the members that a value of any type has as JSON.
-func Named[T any](members any) (p Patch[T], err error) {
-	text, err := json.Marshal(members)
+// NewPatch returns a patch of the members that a value of any type has as JSON.
+func NewPatch[T any](fields any) (p Patch[T], err error) {
+	data, err := json.Marshal(fields)
 	if err != nil {
 		return p, err
 	}
-	err = p.UnmarshalJSON(text)
+	err = p.UnmarshalJSON(data)
 	return p, err
 }
 
 // UnmarshalJSON implements json.Unmarshaler. It refuses what does not fit into a T.
-func (p *Patch[T]) UnmarshalJSON(text []byte) (err error) {
-	if err := json.Unmarshal(text, new(T)); err != nil {
+func (p *Patch[T]) UnmarshalJSON(data []byte) (err error) {
+	if err := json.Unmarshal(data, new(T)); err != nil {
 		return err
 	}
-	p.members, err = membersOf(text)
+	p.fields, err = decodeObject(data)
 	return err
 }
 
-// Onto returns present with the members that the patch names. It shares no memory with present.
-func (p Patch[T]) Onto(present T) (next T, err error) {
-	text, err := json.Marshal(present)
+// Apply returns present with the members that the patch names. It shares no memory with present.
+func (p Patch[T]) Apply(current T) (next T, err error) {
+	data, err := json.Marshal(current)
 	if err != nil {
 		return next, err
 	}
-	members, err := membersOf(text)
+	fields, err := decodeObject(data)
 	if err != nil {
 		return next, err
 	}
-	if text, err = json.Marshal(merge(members, p.members)); err != nil {
+	if data, err = json.Marshal(merge(fields, p.fields)); err != nil {
 		return next, err
 	}
-	return next, json.Unmarshal(text, &next)
+	return next, json.Unmarshal(data, &next)
 }
 
-// Names lists the members that the patch names.
-func (p Patch[T]) Names() []string { return slices.Sorted(maps.Keys(p.members)) }
+// FieldNames lists the members that the patch names.
+func (p Patch[T]) FieldNames() []string { return slices.Sorted(maps.Keys(p.fields)) }
 
-// Whole returns a value of the type that the patch is of.
-func (Patch[T]) Whole() any { return *new(T) }
+// ZeroValue returns a value of the type that the patch is of.
+func (Patch[T]) ZeroValue() any { return *new(T) }
 
-func membersOf(text []byte) (members map[string]any, err error) {
-	numbers := json.NewDecoder(bytes.NewReader(text))
-	numbers.UseNumber()
-	return members, numbers.Decode(&members)
+func decodeObject(data []byte) (fields map[string]any, err error) {
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber()
+	return fields, decoder.Decode(&fields)
 }
 
 // merge writes members over others.
-func merge(over, members map[string]any) map[string]any {
-	for name, value := range members {
-		old, isObject := over[name].(map[string]any)
-		next, stays := value.(map[string]any)
-		if isObject && stays {
+func merge(dst, src map[string]any) map[string]any {
+	for name, value := range src {
+		old, oldIsObject := dst[name].(map[string]any)
+		next, nextIsObject := value.(map[string]any)
+		if oldIsObject && nextIsObject {
 			value = merge(old, next)
 		}
-		over[name] = value
+		dst[name] = value
 	}
-	return over
+	return dst
 }

@@ -6,31 +6,31 @@ import (
 	"testing"
 )
 
-func TestPatch(t *testing.T) {
-	present := Settings{Plans: []Plan{{Name: "business", SignIn: true, SCIM: true}}, DefaultPlan: "business", Version: 1<<60 + 1}
+func TestPatch_changesOnlyGivenFields(t *testing.T) {
+	current := Settings{Plans: []Plan{{Name: "business", SignIn: true, SCIM: true}}, DefaultPlan: "business", Version: 1<<60 + 1}
 	for text, want := range map[string]Settings{
-		`{}`:                 present,
-		`{"request_rate":5}`: {Plans: present.Plans, DefaultPlan: "business", RequestRate: 5, Version: present.Version},
-		`{"plans":[{"name":"gold"}],"default_plan":""}`: {Plans: []Plan{{Name: "gold"}}, Version: present.Version},
-		`{"plans":[]}`: {Plans: []Plan{}, DefaultPlan: "business", Version: present.Version},
+		`{}`:                 current,
+		`{"request_rate":5}`: {Plans: current.Plans, DefaultPlan: "business", RequestRate: 5, Version: current.Version},
+		`{"plans":[{"name":"gold"}],"default_plan":""}`: {Plans: []Plan{{Name: "gold"}}, Version: current.Version},
+		`{"plans":[]}`: {Plans: []Plan{}, DefaultPlan: "business", Version: current.Version},
 	} {
 		var patch Patch[Settings]
 		if err := json.Unmarshal([]byte(text), &patch); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := patch.Onto(present); err != nil || !reflect.DeepEqual(got, want) {
+		if got, err := patch.Apply(current); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s makes %+v, %v", text, got, err)
 		}
 	}
-	if !present.Plans[0].SCIM || present.Plans[0].Name != "business" {
-		t.Errorf("what a patch was laid over has changed: %+v", present)
+	if !current.Plans[0].SCIM || current.Plans[0].Name != "business" {
+		t.Errorf("what a patch was laid over has changed: %+v", current)
 	}
 	org := OrganizationFields{Name: "Acme", SignIn: SignInPolicy{SessionLifetime: 60, RequireSSO: true}}
 	var patch Patch[OrganizationFields]
 	if err := json.Unmarshal([]byte(`{"sign_in":{"session_lifetime":120}}`), &patch); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := patch.Onto(org); err != nil || got.SignIn != (SignInPolicy{SessionLifetime: 120, RequireSSO: true}) || got.Name != "Acme" {
+	if got, err := patch.Apply(org); err != nil || got.SignIn != (SignInPolicy{SessionLifetime: 120, RequireSSO: true}) || got.Name != "Acme" {
 		t.Errorf("a policy is patched to %+v, %v", got, err)
 	}
 	if json.Unmarshal([]byte(`{"name":1}`), &patch) == nil {

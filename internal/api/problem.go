@@ -21,14 +21,14 @@ type Fault struct {
 	Detail string `json:"detail"`
 }
 
-// Outdated is an error that has the preview that the caller should have looked at.
-type Outdated struct {
+// StalePreviewError is an error that has the preview that the caller should have looked at.
+type StalePreviewError struct {
 	Err     error
 	Preview AccessPreview
 }
 
 // Error implements error.
-func (e *Outdated) Error() string { return e.Err.Error() }
+func (e *StalePreviewError) Error() string { return e.Err.Error() }
 
 // Unwrap returns the refusal itself.
-func (e *Outdated) Unwrap() error { return e.Err }
+func (e *StalePreviewError) Unwrap() error { return e.Err }

@@ -34,12 +34,12 @@ type SchemaMeta struct {
 }
 
 // UnmarshalJSON implements json.Unmarshaler. It keeps what the type has no field for.
-func (s *ExtensionSchema) UnmarshalJSON(text []byte) error {
+func (s *ExtensionSchema) UnmarshalJSON(data []byte) error {
 	type plain ExtensionSchema
-	if err := json.Unmarshal(text, (*plain)(s)); err != nil {
+	if err := json.Unmarshal(data, (*plain)(s)); err != nil {
 		return err
 	}
-	s.Document = bytes.Clone(text)
+	s.Document = bytes.Clone(data)
 	return nil
 }
 
@@ -49,11 +49,11 @@ func (s ExtensionSchema) MarshalJSON() ([]byte, error) { return s.Document, nil 
 // PutSchema is a schema that was put just now.
 type PutSchema struct {
 	ExtensionSchema
-	Made bool `json:"-"`
+	Created bool `json:"-"`
 }
 
 // IsNew reports whether there was none before.
-func (p PutSchema) IsNew() bool { return p.Made }
+func (p PutSchema) IsNew() bool { return p.Created }
 
 // ExtensionSchemas is a list of them.
 type ExtensionSchemas struct {

@@ -15,10 +15,10 @@ type SignInTrial struct {
 
 // SignInPreview is what the change would do to people.
 type SignInPreview struct {
-	LockedOut int            `json:"locked_out" label:"locked out" doc:"How many could sign in and could not any more."`
-	Sessions  int            `json:"sessions_ended" label:"sessions ended" doc:"How many sessions would end at once."`
-	Worked    *time.Time     `json:"last_sign_in" label:"last sign-in through the provider" none:"never" doc:"When somebody last came through the organization's identity provider; null: nobody has yet."`
-	People    []LockedPerson `json:"people" label:"person" doc:"The first 100 of those people."`
+	LockedOut  int            `json:"locked_out" label:"locked out" doc:"How many could sign in and could not any more."`
+	Sessions   int            `json:"sessions_ended" label:"sessions ended" doc:"How many sessions would end at once."`
+	LastSignIn *time.Time     `json:"last_sign_in" label:"last sign-in through the provider" none:"never" doc:"When somebody last came through the organization's identity provider; null: nobody has yet."`
+	People     []LockedPerson `json:"people" label:"person" doc:"The first 100 of those people."`
 }
 
 // LockedPerson is somebody who could not sign in any more, or would be signed out.

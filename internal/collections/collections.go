@@ -42,11 +42,11 @@ func Count[T any](rows iter.Seq[T]) (n int) {
 }
 
 // ExactOrSimilar returns same if a row matches it, and like otherwise: a search finds exact matches, or else similar ones.
-func ExactOrSimilar[T any](rows iter.Seq[T], same, like func(T) bool) func(T) bool {
+func ExactOrSimilar[T any](rows iter.Seq[T], exact, similar func(T) bool) func(T) bool {
 	for row := range rows {
-		if same(row) {
-			return same
+		if exact(row) {
+			return exact
 		}
 	}
-	return like
+	return similar
 }

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// verdict is the classification of an address.
-type verdict int
+// addressClass is the classification of an address.
+type addressClass int
 
 const (
-	public verdict = iota
+	public addressClass = iota
 	private
 	loopback
 	forbidden
@@ -18,7 +18,7 @@ const (
 // forbiddenRanges are special-use (IANA special-purpose registries, RFC 6890) or embed an IPv4 address that is not checked. No
 // allow-list opens them.
 func forbiddenRanges() []netip.Prefix {
-	return prefixes(
+	return mustParsePrefixes(
 		"0.0.0.0/8",          // this network
 		"169.254.0.0/16",     // link-local, cloud metadata
 		"100.100.100.200/32", // cloud metadata inside CGNAT space
@@ -40,7 +40,7 @@ func forbiddenRanges() []netip.Prefix {
 
 // privateRanges may be opened by the operator.
 func privateRanges() []netip.Prefix {
-	return prefixes(
+	return mustParsePrefixes(
 		"10.0.0.0/8",
 		"172.16.0.0/12",
 		"192.168.0.0/16",
@@ -49,23 +49,23 @@ func privateRanges() []netip.Prefix {
 	)
 }
 
-func prefixes(texts ...string) []netip.Prefix {
-	list := make([]netip.Prefix, len(texts))
-	for i, text := range texts {
-		list[i] = netip.MustParsePrefix(text)
+func mustParsePrefixes(cidrs ...string) []netip.Prefix {
+	list := make([]netip.Prefix, len(cidrs))
+	for i, cidr := range cidrs {
+		list[i] = netip.MustParsePrefix(cidr)
 	}
 	return list
 }
 
-// addressBook classifies addresses; the tables are parsed once.
-type addressBook struct {
+// addressClassifier classifies addresses; the tables are parsed once.
+type addressClassifier struct {
 	forbidden []netip.Prefix
 	private   []netip.Prefix
 	global6   netip.Prefix
 }
 
-func newAddressBook() addressBook {
-	return addressBook{
+func newAddressClassifier() addressClassifier {
+	return addressClassifier{
 		forbidden: forbiddenRanges(),
 		private:   privateRanges(),
 		// The only IPv6 space in public use. All else, such as ::, mapped and
@@ -75,16 +75,16 @@ func newAddressBook() addressBook {
 }
 
 // classify judges one address; IPv4 inside IPv6 is judged as IPv4.
-func (b addressBook) classify(addr netip.Addr) verdict {
+func (b addressClassifier) classify(addr netip.Addr) addressClass {
 	addr = addr.Unmap().WithZone("")
 	switch {
 	case !addr.IsValid():
 		return forbidden
 	case addr.IsLoopback():
 		return loopback
-	case contains(b.forbidden, addr):
+	case containsAddr(b.forbidden, addr):
 		return forbidden
-	case contains(b.private, addr):
+	case containsAddr(b.private, addr):
 		return private
 	case addr.Is6() && !b.global6.Contains(addr):
 		return forbidden
@@ -93,18 +93,20 @@ func (b addressBook) classify(addr netip.Addr) verdict {
 	}
 }
 
-// Opens reports whether adding a network to Config.AllowPrivate can have an effect: loopback, link-local and other special-use networks
+// CanAllow reports whether adding a network to Config.AllowPrivate can have an effect: loopback, link-local and other special-use networks
 // stay blocked.
-func Opens(network netip.Prefix) bool {
-	book := newAddressBook()
+func CanAllow(network netip.Prefix) bool {
+	classifier := newAddressClassifier()
 	network = network.Masked()
-	within := func(shut netip.Prefix) bool { return shut.Bits() <= network.Bits() && shut.Contains(network.Addr()) }
-	if slices.ContainsFunc(book.forbidden, within) {
+	within := func(blocked netip.Prefix) bool {
+		return blocked.Bits() <= network.Bits() && blocked.Contains(network.Addr())
+	}
+	if slices.ContainsFunc(classifier.forbidden, within) {
 		return false
 	}
-	return slices.ContainsFunc(book.private, network.Overlaps) || book.classify(network.Addr()) == public
+	return slices.ContainsFunc(classifier.private, network.Overlaps) || classifier.classify(network.Addr()) == public
 }
 
-func contains(list []netip.Prefix, addr netip.Addr) bool {
+func containsAddr(list []netip.Prefix, addr netip.Addr) bool {
 	return slices.ContainsFunc(list, func(p netip.Prefix) bool { return p.Contains(addr) })
 }

@@ -8,7 +8,7 @@ import (
 func TestAttack38_addresses(t *testing.T) {
 	tests := []struct {
 		addr string
-		want verdict
+		want addressClass
 	}{
 		{"8.8.8.8", public},
 		{"1.1.1.1", public},
@@ -68,18 +68,18 @@ func TestAttack38_addresses(t *testing.T) {
 		{"fec0::1", forbidden},
 		{"ff02::1", forbidden},
 	}
-	book := newAddressBook()
+	classifier := newAddressClassifier()
 	for _, tt := range tests {
-		if got := book.classify(netip.MustParseAddr(tt.addr)); got != tt.want {
+		if got := classifier.classify(netip.MustParseAddr(tt.addr)); got != tt.want {
 			t.Errorf("classify(%s) = %d, want %d", tt.addr, got, tt.want)
 		}
 	}
-	if got := book.classify(netip.Addr{}); got != forbidden {
+	if got := classifier.classify(netip.Addr{}); got != forbidden {
 		t.Errorf("classify(zero) = %d, want forbidden", got)
 	}
 }
 
-func TestAllowed(t *testing.T) {
+func TestClient_allowsOnlyConfiguredAddressesAndPorts(t *testing.T) {
 	everything := []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}
 	tests := []struct {
 		name   string
@@ -109,7 +109,7 @@ func TestAllowed(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := New(tt.cfg).allowed(netip.MustParseAddrPort(tt.target)); got != tt.want {
+			if got := New(tt.cfg).isAllowed(netip.MustParseAddrPort(tt.target)); got != tt.want {
 				t.Errorf("allowed(%s) = %v, want %v", tt.target, got, tt.want)
 			}
 		})
@@ -120,18 +120,18 @@ func FuzzClassify(f *testing.F) {
 	f.Add([]byte{127, 0, 0, 1})
 	f.Add([]byte{0xfe, 0x80, 15: 1})
 	f.Add([]byte{10: 0xff, 11: 0xff, 12: 10, 15: 1})
-	book := newAddressBook()
+	classifier := newAddressClassifier()
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		addr, ok := netip.AddrFromSlice(raw)
 		if !ok {
 			return
 		}
-		plain := addr.Unmap()
-		special := plain.IsPrivate() || plain.IsLoopback() || plain.IsMulticast() || plain.IsLinkLocalUnicast() || plain.IsUnspecified()
-		if special && book.classify(addr) == public {
+		unmapped := addr.Unmap()
+		special := unmapped.IsPrivate() || unmapped.IsLoopback() || unmapped.IsMulticast() || unmapped.IsLinkLocalUnicast() || unmapped.IsUnspecified()
+		if special && classifier.classify(addr) == public {
 			t.Fatalf("%s is special but judged public", addr)
 		}
-		if addr.Is4() && book.classify(addr) != book.classify(netip.AddrFrom16(addr.As16())) {
+		if addr.Is4() && classifier.classify(addr) != classifier.classify(netip.AddrFrom16(addr.As16())) {
 			t.Fatalf("%s is judged differently when mapped", addr)
 		}
 	})

@@ -20,15 +20,15 @@ import (
 )
 
 const (
-	defaultConnect  = 5 * time.Second // enough for two lost DNS queries, or two lost packets of a connection
-	defaultHeader   = 10 * time.Second
-	defaultTotal    = 15 * time.Second
-	defaultMaxBody  = 768 << 10
-	defaultAgent    = "Domicile"
-	maxHeaderBytes  = 32 << 10
-	idleConnections = 64
-	idlePerHost     = 8
-	pingAfter       = 5 * time.Second // of silence on a connection that many requests share
+	defaultConnectTimeout = 5 * time.Second // enough for two lost DNS queries, or two lost packets of a connection
+	defaultHeaderTimeout  = 10 * time.Second
+	defaultTotalTimeout   = 15 * time.Second
+	defaultMaxBody        = 768 << 10
+	defaultAgent          = "Domicile"
+	maxHeaderBytes        = 32 << 10
+	idleConnections       = 64
+	idlePerHost           = 8
+	pingAfter             = 5 * time.Second // of silence on a connection that many requests share
 )
 
 // Config says what is reachable and for how long; the zero value is the
@@ -50,14 +50,14 @@ type Config struct {
 
 	UserAgent string // says who calls; empty = "Domicile"
 
-	Resolver *net.Resolver              // tests: finds the addresses of hosts; nil = the process's
-	Last     func(netip.AddrPort) error // tests: called after the guard, before a connection is opened; may be nil
+	Resolver      *net.Resolver              // tests: finds the addresses of hosts; nil = the process's
+	BeforeConnect func(netip.AddrPort) error // tests: called after the guard, before a connection is opened; may be nil
 }
 
 // Client is the guarded client for outgoing calls. Safe for concurrent use; create one and share it.
 type Client struct {
 	cfg       Config
-	addresses addressBook
+	addresses addressClassifier
 	dialer    *net.Dialer
 	transport *http.Transport
 	http      *http.Client
@@ -65,13 +65,13 @@ type Client struct {
 
 // New returns a client.
 func New(cfg Config) *Client {
-	cfg.ConnectTimeout = positive(cfg.ConnectTimeout, defaultConnect)
-	cfg.HeaderTimeout = positive(cfg.HeaderTimeout, defaultHeader)
-	cfg.TotalTimeout = positive(cfg.TotalTimeout, defaultTotal)
-	cfg.MaxBody = positive(cfg.MaxBody, defaultMaxBody)
+	cfg.ConnectTimeout = positiveOrDefault(cfg.ConnectTimeout, defaultConnectTimeout)
+	cfg.HeaderTimeout = positiveOrDefault(cfg.HeaderTimeout, defaultHeaderTimeout)
+	cfg.TotalTimeout = positiveOrDefault(cfg.TotalTimeout, defaultTotalTimeout)
+	cfg.MaxBody = positiveOrDefault(cfg.MaxBody, defaultMaxBody)
 	cfg.UserAgent = cmp.Or(cfg.UserAgent, defaultAgent)
 
-	c := &Client{cfg: cfg, addresses: newAddressBook()}
+	c := &Client{cfg: cfg, addresses: newAddressClassifier()}
 	c.dialer = &net.Dialer{Timeout: cfg.ConnectTimeout, Control: c.control, Resolver: cfg.Resolver}
 	c.transport = &http.Transport{
 		Proxy:                  nil, // never from the environment
@@ -88,7 +88,7 @@ func New(cfg Config) *Client {
 		DisableCompression:     true, // so that size limits apply to the real size
 	}
 	c.http = &http.Client{
-		Transport:     guard{c},
+		Transport:     guardedTransport{c},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return c
@@ -102,18 +102,18 @@ func (c *Client) HTTP() *http.Client { return c.http }
 func (c *Client) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := c.dial(ctx, network, address)
 	if err != nil {
-		return nil, explain(err)
+		return nil, wrapError(err)
 	}
 	return conn, nil
 }
 
 func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	return c.dialer.DialContext(Counting(ctx, c.cfg.Kind, address), network, address)
+	return c.dialer.DialContext(WithCounting(ctx, c.cfg.Kind, address), network, address)
 }
 
-// Permits checks whether a URL resolves to an allowed address, without calling it. The address is checked again at each call. Its
+// ValidateURL checks whether a URL resolves to an allowed address, without calling it. The address is checked again at each call. Its
 // errors are *Error: ErrRefusedURL, ErrRefusedAddress, or why its host has no address.
-func (c *Client) Permits(ctx context.Context, rawURL string) error {
+func (c *Client) ValidateURL(ctx context.Context, rawURL string) error {
 	u, err := url.Parse(rawURL)
 	if err != nil {
 		return &Error{Reason: ErrRefusedURL, Cause: err}
@@ -130,10 +130,10 @@ func (c *Client) Permits(ctx context.Context, rawURL string) error {
 	}
 	addresses, err := resolver.LookupNetIP(ctx, "ip", u.Hostname())
 	if err != nil {
-		return explain(err)
+		return wrapError(err)
 	}
 	for _, address := range addresses {
-		if c.allowed(netip.AddrPortFrom(address, uint16(port))) {
+		if c.isAllowed(netip.AddrPortFrom(address, uint16(port))) {
 			return nil
 		}
 	}
@@ -150,7 +150,7 @@ func (c *Client) GetJSON(ctx context.Context, rawURL string, maxBytes int64, v a
 	req.Header.Set("Accept", "application/json")
 	resp, err := c.http.Do(req)
 	if err != nil {
-		return withoutURL(err)
+		return unwrapURLError(err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
@@ -161,14 +161,14 @@ func (c *Client) GetJSON(ctx context.Context, rawURL string, maxBytes int64, v a
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBytes+1))
 	if err != nil {
-		return explain(err)
+		return wrapError(err)
 	}
 	if int64(len(body)) > maxBytes {
-		return tooLarge()
+		return newTooLargeError()
 	}
 	err = json.Unmarshal(bytes.TrimPrefix(body, byteOrderMark), v)
-	if odd, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && odd.Field != "" {
-		return &Error{Reason: &MemberError{odd.Field}, Cause: err}
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && typeErr.Field != "" {
+		return &Error{Reason: &FieldTypeError{typeErr.Field}, Cause: err}
 	}
 	if err != nil {
 		return &Error{Reason: ErrNotJSON, Cause: err}
@@ -179,13 +179,13 @@ func (c *Client) GetJSON(ctx context.Context, rawURL string, maxBytes int64, v a
 // byteOrderMark is what some programs put before UTF-8 text.
 var byteOrderMark = []byte("\xef\xbb\xbf")
 
-// withoutURL strips the method and URL that http.Client puts before an error.
-func withoutURL(err error) error {
+// unwrapURLError strips the method and URL that http.Client puts before an error.
+func unwrapURLError(err error) error {
 	var wrapped *url.Error
 	if errors.As(err, &wrapped) {
 		err = wrapped.Err
 	}
-	return explain(err)
+	return wrapError(err)
 }
 
 // control sees every address that is about to be dialled, after DNS, and
@@ -198,21 +198,21 @@ func (c *Client) control(network, address string, _ syscall.RawConn) error {
 	if err != nil {
 		return fmt.Errorf("%w: %s", ErrRefusedAddress, address)
 	}
-	if !c.allowed(target) {
+	if !c.isAllowed(target) {
 		return fmt.Errorf("%w: %s", ErrRefusedAddress, target)
 	}
-	if c.cfg.Last != nil {
-		return c.cfg.Last(target)
+	if c.cfg.BeforeConnect != nil {
+		return c.cfg.BeforeConnect(target)
 	}
 	return nil
 }
 
-func (c *Client) allowed(target netip.AddrPort) bool {
+func (c *Client) isAllowed(target netip.AddrPort) bool {
 	switch c.addresses.classify(target.Addr()) {
 	case public:
-		return c.allowedPort(target.Port())
+		return c.isAllowedPort(target.Port())
 	case private:
-		return c.allowedPort(target.Port()) && contains(c.cfg.AllowPrivate, target.Addr().Unmap().WithZone(""))
+		return c.isAllowedPort(target.Port()) && containsAddr(c.cfg.AllowPrivate, target.Addr().Unmap().WithZone(""))
 	case loopback:
 		return c.cfg.AllowLoopback
 	default:
@@ -220,17 +220,17 @@ func (c *Client) allowed(target netip.AddrPort) bool {
 	}
 }
 
-func (c *Client) allowedPort(port uint16) bool {
+func (c *Client) isAllowedPort(port uint16) bool {
 	return port == 443 || (port == 80 && c.cfg.AllowHTTP) || slices.Contains(c.cfg.AllowPorts, port) ||
 		c.cfg.Ports != nil && slices.Contains(c.cfg.Ports(), port)
 }
 
-// guard is the transport: it checks the URL, limits time and size, and explains
+// guardedTransport is the transport: it checks the URL, limits time and size, and explains
 // errors. The total time is limited here and not by http.Client.Timeout, which
 // would replace typed errors with its own.
-type guard struct{ c *Client }
+type guardedTransport struct{ c *Client }
 
-func (g guard) RoundTrip(req *http.Request) (*http.Response, error) {
+func (g guardedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err := g.c.checkURL(req.URL); err != nil {
 		if req.Body != nil {
 			_ = req.Body.Close() // a RoundTripper closes the body, errors included
@@ -239,14 +239,14 @@ func (g guard) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), g.c.cfg.TotalTimeout)
 	req = req.WithContext(ctx)
-	if _, says := req.Header["User-Agent"]; !says {
+	if _, ok := req.Header["User-Agent"]; !ok {
 		req.Header = req.Header.Clone()
 		req.Header.Set("User-Agent", g.c.cfg.UserAgent)
 	}
 	resp, err := g.c.transport.RoundTrip(req)
 	if err != nil {
 		cancel()
-		return nil, explain(err)
+		return nil, wrapError(err)
 	}
 	body := &cappedBody{body: resp.Body, left: g.c.cfg.MaxBody, release: cancel}
 	if resp.ContentLength > g.c.cfg.MaxBody {
@@ -286,11 +286,11 @@ func (b *cappedBody) Read(p []byte) (int, error) {
 	if int64(n) > b.left {
 		n = int(b.left)
 		b.left = 0
-		return n, tooLarge()
+		return n, newTooLargeError()
 	}
 	b.left -= int64(n)
 	if err != nil && err != io.EOF {
-		err = explain(err)
+		err = wrapError(err)
 	}
 	return n, err
 }
@@ -302,11 +302,11 @@ func (b *cappedBody) Close() error {
 	return err
 }
 
-func tooLarge() error {
+func newTooLargeError() error {
 	return &Error{Reason: ErrTooLarge, Cause: errors.New("body exceeds its limit")}
 }
 
-func positive[T int | int64 | time.Duration](value, fallback T) T {
+func positiveOrDefault[T int | int64 | time.Duration](value, fallback T) T {
 	if value > 0 {
 		return value
 	}

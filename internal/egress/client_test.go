@@ -19,30 +19,30 @@ import (
 	"domicile/internal/egress/egresstest"
 )
 
-// dev is the configuration that reaches httptest servers.
-func dev() Config { return Config{AllowLoopback: true, AllowHTTP: true} }
+// loopbackConfig is the configuration that reaches httptest servers.
+func loopbackConfig() Config { return Config{AllowLoopback: true, AllowHTTP: true} }
 
-func serve(t *testing.T, h http.HandlerFunc) string {
+func startServer(t *testing.T, h http.HandlerFunc) string {
 	t.Helper()
 	s := httptest.NewServer(h)
 	t.Cleanup(s.Close)
 	return s.URL
 }
 
-func open(t *testing.T, cfg Config) *Client {
+func newTestClient(t *testing.T, cfg Config) *Client {
 	t.Helper()
-	cfg.Last = egresstest.Loopback(t)
+	cfg.BeforeConnect = egresstest.LoopbackOnly(t)
 	c := New(cfg)
 	t.Cleanup(c.transport.CloseIdleConnections)
 	return c
 }
 
 func TestGetJSON(t *testing.T) {
-	url := serve(t, func(w http.ResponseWriter, r *http.Request) {
+	url := startServer(t, func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"accept":%q}`, r.Header.Get("Accept"))
 	})
 	var got struct{ Accept string }
-	if err := open(t, dev()).GetJSON(t.Context(), url, 0, &got); err != nil {
+	if err := newTestClient(t, loopbackConfig()).GetJSON(t.Context(), url, 0, &got); err != nil {
 		t.Fatal(err)
 	}
 	if got.Accept != "application/json" {
@@ -50,8 +50,8 @@ func TestGetJSON(t *testing.T) {
 	}
 }
 
-func TestAttack38_refusals(t *testing.T) {
-	loop := serve(t, func(w http.ResponseWriter, r *http.Request) {
+func TestAttack38_rejectsUnsafeURLsAndResponses(t *testing.T) {
+	baseURL := startServer(t, func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/page":
 			io.WriteString(w, "<html>")
@@ -69,40 +69,40 @@ func TestAttack38_refusals(t *testing.T) {
 			w.Header().Set("X-Pad", strings.Repeat("x", 64<<10))
 		}
 	})
-	port := loop[strings.LastIndexByte(loop, ':')+1:]
+	port := baseURL[strings.LastIndexByte(baseURL, ':')+1:]
 	tests := []struct {
 		name string
 		cfg  Config
 		url  string
 		want error
 	}{
-		{"http", Config{AllowLoopback: true}, loop, ErrRefusedURL},
-		{"file", dev(), "file:///etc/passwd", ErrRefusedURL},
-		{"gopher", dev(), "gopher://127.0.0.1/", ErrRefusedURL},
-		{"credentials", dev(), "http://user:secret@127.0.0.1/", ErrRefusedURL},
-		{"malformed", dev(), "http://[", ErrRefusedURL},
-		{"loopback", Config{AllowHTTP: true}, loop, ErrRefusedAddress},
+		{"http", Config{AllowLoopback: true}, baseURL, ErrRefusedURL},
+		{"file", loopbackConfig(), "file:///etc/passwd", ErrRefusedURL},
+		{"gopher", loopbackConfig(), "gopher://127.0.0.1/", ErrRefusedURL},
+		{"credentials", loopbackConfig(), "http://user:secret@127.0.0.1/", ErrRefusedURL},
+		{"malformed", loopbackConfig(), "http://[", ErrRefusedURL},
+		{"loopback", Config{AllowHTTP: true}, baseURL, ErrRefusedAddress},
 		{"localhost", Config{AllowHTTP: true}, "http://localhost:" + port, ErrRefusedAddress},
 		{"hexadecimal is not a host", Config{AllowHTTP: true}, "http://0x7f000001:" + port, nil},
-		{"unspecified", dev(), "http://0.0.0.0:" + port, ErrRefusedAddress},
+		{"unspecified", loopbackConfig(), "http://0.0.0.0:" + port, ErrRefusedAddress},
 		{"mapped", Config{AllowHTTP: true}, "http://[::ffff:127.0.0.1]:" + port, ErrRefusedAddress},
-		{"metadata", dev(), "http://169.254.169.254/latest/meta-data", ErrRefusedAddress},
+		{"metadata", loopbackConfig(), "http://169.254.169.254/latest/meta-data", ErrRefusedAddress},
 		{"private", Config{}, "https://10.0.0.1/", ErrRefusedAddress},
 		{"nat64", Config{}, "https://[64:ff9b::7f00:1]/", ErrRefusedAddress},
 		{"public port", Config{}, "https://8.8.8.8:6379/", ErrRefusedAddress},
-		{"not json", dev(), loop + "/page", ErrNotJSON},
-		{"trailing data", dev(), loop + "/trailing", ErrNotJSON},
-		{"body in chunks", Config{AllowLoopback: true, AllowHTTP: true, MaxBody: 4 << 10}, loop + "/chunked", ErrTooLarge},
-		{"body announced", dev(), loop + "/announced", ErrTooLarge},
-		{"headers", dev(), loop + "/headers", ErrUnreachable},
+		{"not json", loopbackConfig(), baseURL + "/page", ErrNotJSON},
+		{"trailing data", loopbackConfig(), baseURL + "/trailing", ErrNotJSON},
+		{"body in chunks", Config{AllowLoopback: true, AllowHTTP: true, MaxBody: 4 << 10}, baseURL + "/chunked", ErrTooLarge},
+		{"body announced", loopbackConfig(), baseURL + "/announced", ErrTooLarge},
+		{"headers", loopbackConfig(), baseURL + "/headers", ErrUnreachable},
 	}
-	names := fakeDNS(t, func() net.IP { return net.IPv4(127, 0, 0, 1) })
+	resolver := newFakeResolver(t, func() net.IP { return net.IPv4(127, 0, 0, 1) })
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			tt.cfg.Resolver = names
-			c := open(t, tt.cfg)
+			tt.cfg.Resolver = resolver
+			c := newTestClient(t, tt.cfg)
 			var v any
-			err := c.Permits(t.Context(), tt.url) // an address that no test serves is checked, not called
+			err := c.ValidateURL(t.Context(), tt.url) // an address that no test serves is checked, not called
 			if strings.Contains(tt.url, port) || err == nil {
 				err = c.GetJSON(t.Context(), tt.url, 0, &v)
 			}
@@ -113,8 +113,8 @@ func TestAttack38_refusals(t *testing.T) {
 				t.Fatalf("error = %v (%#v), want %v", err, err, tt.want)
 			}
 			refused := tt.want == ErrRefusedURL || tt.want == ErrRefusedAddress
-			if permits := c.Permits(t.Context(), tt.url); tt.want != nil && (refused && !errors.Is(permits, tt.want) || !refused && permits != nil) {
-				t.Errorf("permits: %v, want %v", permits, tt.want)
+			if validateErr := c.ValidateURL(t.Context(), tt.url); tt.want != nil && (refused && !errors.Is(validateErr, tt.want) || !refused && validateErr != nil) {
+				t.Errorf("permits: %v, want %v", validateErr, tt.want)
 			}
 			for _, leak := range []string{"127.0.0", "169.254", "10.0.0.1", "secret", "dial", "lookup"} {
 				if strings.Contains(err.Error(), leak) {
@@ -125,9 +125,9 @@ func TestAttack38_refusals(t *testing.T) {
 	}
 }
 
-func TestAttack41_ownLimit(t *testing.T) {
-	url := serve(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `"0123456789"`) })
-	c := open(t, dev())
+func TestAttack41_perRequestSizeLimit(t *testing.T) {
+	url := startServer(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `"0123456789"`) })
+	c := newTestClient(t, loopbackConfig())
 	var s string
 	if err := c.GetJSON(t.Context(), url, 12, &s); err != nil || s != "0123456789" {
 		t.Errorf("at the limit: %q, %v", s, err)
@@ -139,11 +139,11 @@ func TestAttack41_ownLimit(t *testing.T) {
 
 func TestAttack39_redirectIsNotFollowed(t *testing.T) {
 	var reached atomic.Int32
-	target := serve(t, func(http.ResponseWriter, *http.Request) { reached.Add(1) })
-	url := serve(t, func(w http.ResponseWriter, r *http.Request) {
+	target := startServer(t, func(http.ResponseWriter, *http.Request) { reached.Add(1) })
+	url := startServer(t, func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, target, http.StatusTemporaryRedirect)
 	})
-	c := open(t, dev())
+	c := newTestClient(t, loopbackConfig())
 	var v any
 	var status *StatusError
 	if err := c.GetJSON(t.Context(), url, 0, &v); !errors.As(err, &status) || status.Code != 307 {
@@ -161,13 +161,13 @@ func TestAttack39_redirectIsNotFollowed(t *testing.T) {
 
 func TestAttack41_timeouts(t *testing.T) {
 	release := make(chan struct{})
-	silent := serve(t, func(_ http.ResponseWriter, r *http.Request) {
+	silent := startServer(t, func(_ http.ResponseWriter, r *http.Request) {
 		select {
 		case <-r.Context().Done():
 		case <-release:
 		}
 	})
-	drip := serve(t, func(w http.ResponseWriter, r *http.Request) {
+	drip := startServer(t, func(w http.ResponseWriter, r *http.Request) {
 		tick := time.NewTicker(5 * time.Millisecond)
 		defer tick.Stop()
 		for {
@@ -193,7 +193,7 @@ func TestAttack41_timeouts(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.cfg.AllowLoopback, tt.cfg.AllowHTTP = true, true
-			c := open(t, tt.cfg)
+			c := newTestClient(t, tt.cfg)
 			var v any
 			if err := c.GetJSON(t.Context(), tt.url, 0, &v); !errors.Is(err, ErrTimeout) {
 				t.Fatalf("GetJSON = %v, want timeout", err)
@@ -210,12 +210,12 @@ func TestAttack41_timeouts(t *testing.T) {
 	}
 }
 
-func TestCancel(t *testing.T) {
-	url := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+func TestGetJSON_returnsContextCanceled(t *testing.T) {
+	url := startServer(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	ctx, cancel := context.WithCancel(t.Context())
 	time.AfterFunc(20*time.Millisecond, cancel)
 	var v any
-	if err := open(t, dev()).GetJSON(ctx, url, 0, &v); !errors.Is(err, context.Canceled) {
+	if err := newTestClient(t, loopbackConfig()).GetJSON(ctx, url, 0, &v); !errors.Is(err, context.Canceled) {
 		t.Errorf("error = %v, want canceled", err)
 	}
 }
@@ -227,7 +227,7 @@ func TestAttack58_certificates(t *testing.T) {
 	pool := x509.NewCertPool()
 	pool.AddCert(s.Certificate())
 	port := s.URL[strings.LastIndexByte(s.URL, ':'):]
-	plain := strings.TrimPrefix(serve(t, func(http.ResponseWriter, *http.Request) {}), "http://")
+	plain := strings.TrimPrefix(startServer(t, func(http.ResponseWriter, *http.Request) {}), "http://")
 	tests := []struct {
 		name string
 		url  string
@@ -242,7 +242,7 @@ func TestAttack58_certificates(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			var v any
-			err := open(t, Config{AllowLoopback: true, RootCAs: tt.pool}).GetJSON(t.Context(), tt.url, 0, &v)
+			err := newTestClient(t, Config{AllowLoopback: true, RootCAs: tt.pool}).GetJSON(t.Context(), tt.url, 0, &v)
 			if !errors.Is(err, tt.want) {
 				t.Errorf("error = %v, want %v", err, tt.want)
 			}
@@ -250,33 +250,33 @@ func TestAttack58_certificates(t *testing.T) {
 	}
 }
 
-func TestProxyFromEnvironmentIsIgnored(t *testing.T) {
+func TestClient_ignoresProxyFromEnvironment(t *testing.T) {
 	t.Setenv("HTTP_PROXY", "http://127.0.0.1:1")
 	t.Setenv("HTTPS_PROXY", "http://127.0.0.1:1")
-	url := serve(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{}`) })
+	url := startServer(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{}`) })
 	var v any
-	if err := open(t, dev()).GetJSON(t.Context(), url, 0, &v); err != nil {
+	if err := newTestClient(t, loopbackConfig()).GetJSON(t.Context(), url, 0, &v); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestManyAtOneHost: tenants share hosts, so sixty requests at once are under way at once, over one connection where the host can.
-func TestManyAtOneHost(t *testing.T) {
-	const many = 60
+// TestClient_sendsConcurrentRequestsToOneHost: tenants share hosts, so sixty requests at once are under way at once, over one connection where the host can.
+func TestClient_sendsConcurrentRequestsToOneHost(t *testing.T) {
+	const numRequests = 60
 	for name, http2 := range map[string]bool{"HTTP/1.1": false, "HTTP/2.0": true} {
 		t.Run(name, func(t *testing.T) {
-			var here, conns atomic.Int32
-			all := make(chan struct{})
+			var arrived, conns atomic.Int32
+			allArrived := make(chan struct{})
 			s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path == "/first" {
 					fmt.Fprint(w, "{}")
 					return
 				}
-				if here.Add(1) == many {
-					close(all)
+				if arrived.Add(1) == numRequests {
+					close(allArrived)
 				}
 				select {
-				case <-all:
+				case <-allArrived:
 				case <-r.Context().Done():
 				}
 				fmt.Fprintf(w, "%q", r.Proto)
@@ -291,21 +291,21 @@ func TestManyAtOneHost(t *testing.T) {
 			t.Cleanup(s.Close)
 			roots := x509.NewCertPool()
 			roots.AddCert(s.Certificate())
-			c := open(t, Config{AllowLoopback: true, RootCAs: roots})
+			c := newTestClient(t, Config{AllowLoopback: true, RootCAs: roots})
 			var first any
 			if err := c.GetJSON(t.Context(), s.URL+"/first", 0, &first); err != nil {
 				t.Fatal(err)
 			}
-			var work sync.WaitGroup
-			for range many {
-				work.Go(func() {
+			var wg sync.WaitGroup
+			for range numRequests {
+				wg.Go(func() {
 					var proto string
 					if err := c.GetJSON(t.Context(), s.URL, 0, &proto); err != nil || proto != name {
 						t.Errorf("%q, %v", proto, err)
 					}
 				})
 			}
-			work.Wait()
+			wg.Wait()
 			if http2 && conns.Load() > 1 {
 				t.Errorf("%d connections", conns.Load())
 			}
@@ -313,11 +313,11 @@ func TestManyAtOneHost(t *testing.T) {
 	}
 }
 
-func TestUserAgent(t *testing.T) {
-	url := serve(t, func(w http.ResponseWriter, r *http.Request) { fmt.Fprintf(w, "%q", r.UserAgent()) })
-	const ours = "Domicile (+https://eu.example.com)"
-	for _, test := range []struct{ configured, own, want string }{{"", "", "Domicile"}, {ours, "", ours}, {ours, "curl", "curl"}} {
-		cfg := dev()
+func TestClient_setsUserAgent(t *testing.T) {
+	url := startServer(t, func(w http.ResponseWriter, r *http.Request) { fmt.Fprintf(w, "%q", r.UserAgent()) })
+	const customAgent = "Domicile (+https://eu.example.com)"
+	for _, test := range []struct{ configured, own, want string }{{"", "", "Domicile"}, {customAgent, "", customAgent}, {customAgent, "curl", "curl"}} {
+		cfg := loopbackConfig()
 		cfg.UserAgent = test.configured
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 		if err != nil {
@@ -326,22 +326,22 @@ func TestUserAgent(t *testing.T) {
 		if test.own != "" {
 			req.Header.Set("User-Agent", test.own)
 		}
-		resp, err := open(t, cfg).HTTP().Do(req)
+		resp, err := newTestClient(t, cfg).HTTP().Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}
-		said, _ := io.ReadAll(resp.Body)
+		body, _ := io.ReadAll(resp.Body)
 		resp.Body.Close()
-		if string(said) != fmt.Sprintf("%q", test.want) {
-			t.Errorf("%+v: %s", test, said)
+		if string(body) != fmt.Sprintf("%q", test.want) {
+			t.Errorf("%+v: %s", test, body)
 		}
 	}
 }
 
-// TestPatience: no wait ends before what it waits for tries again by itself, and a slow first answer of the day is waited for.
-func TestPatience(t *testing.T) {
+// TestNew_defaultTimeoutsAllowForRetries: no wait ends before what it waits for tries again by itself, and a slow first answer of the day is waited for.
+func TestNew_defaultTimeoutsAllowForRetries(t *testing.T) {
 	cfg := New(Config{}).cfg
-	if cfg.ConnectTimeout < 2*nextServer+3*time.Second || cfg.HeaderTimeout < 10*time.Second || cfg.TotalTimeout < cfg.HeaderTimeout+cfg.ConnectTimeout {
+	if cfg.ConnectTimeout < 2*nextServerDelay+3*time.Second || cfg.HeaderTimeout < 10*time.Second || cfg.TotalTimeout < cfg.HeaderTimeout+cfg.ConnectTimeout {
 		t.Errorf("%+v", cfg)
 	}
 }
@@ -350,17 +350,17 @@ func TestPatience(t *testing.T) {
 // have seen, is public; the second, which is dialled, is loopback.
 func TestAttack40_rebinding(t *testing.T) {
 	var lookups atomic.Int32
-	resolver := fakeDNS(t, func() net.IP {
+	resolver := newFakeResolver(t, func() net.IP {
 		if lookups.Add(1) == 1 {
 			return net.IPv4(93, 184, 216, 34)
 		}
 		return net.IPv4(127, 0, 0, 1)
 	})
 	var reached atomic.Int32
-	url := serve(t, func(http.ResponseWriter, *http.Request) { reached.Add(1) })
+	url := startServer(t, func(http.ResponseWriter, *http.Request) { reached.Add(1) })
 	port := url[strings.LastIndexByte(url, ':'):]
 
-	c := open(t, Config{AllowHTTP: true, Resolver: resolver})
+	c := newTestClient(t, Config{AllowHTTP: true, Resolver: resolver})
 	first, err := resolver.LookupIP(t.Context(), "ip4", "idp.example.")
 	if err != nil || first[0].IsLoopback() {
 		t.Fatalf("first lookup = %v, %v", first, err)
@@ -374,8 +374,8 @@ func TestAttack40_rebinding(t *testing.T) {
 	}
 }
 
-// fakeDNS answers every A question with the next address and others with none.
-func fakeDNS(t *testing.T, next func() net.IP) *net.Resolver {
+// newFakeResolver answers every A question with the next address and others with none.
+func newFakeResolver(t *testing.T, next func() net.IP) *net.Resolver {
 	t.Helper()
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {
@@ -389,7 +389,7 @@ func fakeDNS(t *testing.T, next func() net.IP) *net.Resolver {
 			if err != nil {
 				return
 			}
-			conn.WriteTo(dnsAnswer(buf[:n], next), from)
+			conn.WriteTo(buildDNSResponse(buf[:n], next), from)
 		}
 	}()
 	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -397,22 +397,22 @@ func fakeDNS(t *testing.T, next func() net.IP) *net.Resolver {
 	}}
 }
 
-func dnsAnswer(query []byte, next func() net.IP) []byte {
+func buildDNSResponse(query []byte, next func() net.IP) []byte {
 	end := 12
 	for query[end] != 0 {
 		end += int(query[end]) + 1
 	}
 	end += 5 // root label, type, class
-	answer := append([]byte{}, query[:end]...)
-	binary.BigEndian.PutUint16(answer[2:], 0x8180) // response, recursion
-	binary.BigEndian.PutUint16(answer[6:], 0)
-	binary.BigEndian.PutUint32(answer[8:], 0)
+	resp := append([]byte{}, query[:end]...)
+	binary.BigEndian.PutUint16(resp[2:], 0x8180) // response, recursion
+	binary.BigEndian.PutUint16(resp[6:], 0)
+	binary.BigEndian.PutUint32(resp[8:], 0)
 	if binary.BigEndian.Uint16(query[end-4:]) == 1 {
-		binary.BigEndian.PutUint16(answer[6:], 1)
-		answer = append(answer, 0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4)
-		answer = append(answer, next().To4()...)
+		binary.BigEndian.PutUint16(resp[6:], 1)
+		resp = append(resp, 0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4)
+		resp = append(resp, next().To4()...)
 	}
-	return answer
+	return resp
 }
 
 func TestAttack38_dial(t *testing.T) {
@@ -421,15 +421,15 @@ func TestAttack38_dial(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { l.Close() })
-	if _, err := open(t, Config{}).Dial(t.Context(), "tcp", l.Addr().String()); !errors.Is(err, ErrRefusedAddress) {
+	if _, err := newTestClient(t, Config{}).Dial(t.Context(), "tcp", l.Addr().String()); !errors.Is(err, ErrRefusedAddress) {
 		t.Errorf("strict dial = %v", err)
 	}
-	conn, err := open(t, dev()).Dial(t.Context(), "tcp", l.Addr().String())
+	conn, err := newTestClient(t, loopbackConfig()).Dial(t.Context(), "tcp", l.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	conn.Close()
-	if _, err := open(t, dev()).Dial(t.Context(), "udp", l.Addr().String()); !errors.Is(err, ErrRefusedAddress) {
+	if _, err := newTestClient(t, loopbackConfig()).Dial(t.Context(), "udp", l.Addr().String()); !errors.Is(err, ErrRefusedAddress) {
 		t.Errorf("udp dial = %v", err)
 	}
 }

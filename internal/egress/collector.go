@@ -23,9 +23,9 @@ func NewCollector(address string) (Collector, error) {
 	return Collector{u, httpproxy.FromEnvironment().ProxyFunc()}, err
 }
 
-// Counting returns a context under which connections are counted for the residency report.
-func (c Collector) Counting(ctx context.Context) context.Context {
-	return Counting(ctx, ToTelemetry, c.url.Host)
+// WithCounting returns a context under which connections are counted for the residency report.
+func (c Collector) WithCounting(ctx context.Context) context.Context {
+	return WithCounting(ctx, ToTelemetry, c.url.Host)
 }
 
 // Proxy is for http.Transport, which calls it before each request. It refuses redirects to other hosts, which the residency

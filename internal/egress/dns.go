@@ -15,7 +15,7 @@ import (
 const (
 	defaultDNSTimeout = 5 * time.Second
 	maxRecords        = 20  // per answer; further ones are ignored
-	maxRecord         = 512 // bytes of one
+	maxRecordBytes    = 512 // bytes of one
 )
 
 // DNSConfig lists the resolvers.
@@ -33,7 +33,7 @@ type Resolver struct {
 
 // NewResolver returns a resolver. A server that is not host:port is an error.
 func NewResolver(cfg DNSConfig) (*Resolver, error) {
-	r := &Resolver{timeout: positive(cfg.Timeout, defaultDNSTimeout)}
+	r := &Resolver{timeout: positiveOrDefault(cfg.Timeout, defaultDNSTimeout)}
 	for _, server := range cfg.Servers {
 		if host, port, err := net.SplitHostPort(server); err != nil || host == "" || port == "" {
 			return nil, fmt.Errorf("DNS server %q must be host:port", server)
@@ -58,27 +58,27 @@ type Answer struct {
 	Err     error    // the server gave no usable answer; the text is safe to show to tenants
 }
 
-// TXT asks every server for the TXT records of an absolute name, all at once. The answers are in the order of the servers.
-func (r *Resolver) TXT(ctx context.Context, name string) []Answer {
+// LookupTXT asks every server for the TXT records of an absolute name, all at once. The answers are in the order of the servers.
+func (r *Resolver) LookupTXT(ctx context.Context, name string) []Answer {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	answers := make([]Answer, len(r.servers))
-	var work sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, server := range r.servers {
-		work.Go(func() { answers[i] = ask(ctx, server, name) })
+		wg.Go(func() { answers[i] = queryTXT(ctx, server, name) })
 	}
-	work.Wait()
+	wg.Wait()
 	return answers
 }
 
-func ask(ctx context.Context, server *net.Resolver, name string) Answer {
+func queryTXT(ctx context.Context, server *net.Resolver, name string) Answer {
 	records, err := server.LookupTXT(ctx, strings.TrimSuffix(name, ".")+".") // absolute: no search list
 	if err != nil {
-		var failure *net.DNSError
+		var dnsErr *net.DNSError
 		switch {
-		case errors.As(err, &failure) && failure.IsNotFound:
+		case errors.As(err, &dnsErr) && dnsErr.IsNotFound:
 			return Answer{}
-		case errors.As(err, &failure) && failure.IsTimeout, errors.Is(err, context.DeadlineExceeded):
+		case errors.As(err, &dnsErr) && dnsErr.IsTimeout, errors.Is(err, context.DeadlineExceeded):
 			return Answer{Err: &Error{Reason: ErrTimeout, Cause: err}}
 		default:
 			return Answer{Err: &Error{Reason: ErrUnresolved, Cause: err}}
@@ -86,7 +86,7 @@ func ask(ctx context.Context, server *net.Resolver, name string) Answer {
 	}
 	records = slices.Clone(records[:min(len(records), maxRecords)])
 	for i, record := range records {
-		records[i] = record[:min(len(record), maxRecord)]
+		records[i] = record[:min(len(record), maxRecordBytes)]
 	}
 	return Answer{Records: records}
 }

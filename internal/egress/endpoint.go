@@ -21,7 +21,7 @@ func ForEndpoint(kind Kind, endpoint *url.URL) *http.Client {
 	return &http.Client{
 		Timeout:       endpointTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: pinned{endpoint.Scheme, endpoint.Host, &http.Transport{
+		Transport: pinnedTransport{endpoint.Scheme, endpoint.Host, &http.Transport{
 			DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 				return Dial(ctx, kind, network, address)
 			},
@@ -33,13 +33,13 @@ func ForEndpoint(kind Kind, endpoint *url.URL) *http.Client {
 	}
 }
 
-// pinned is a transport to one origin.
-type pinned struct {
+// pinnedTransport is a transport to one origin.
+type pinnedTransport struct {
 	scheme, host string
 	next         http.RoundTripper
 }
 
-func (p pinned) RoundTrip(req *http.Request) (*http.Response, error) {
+func (p pinnedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.URL.Scheme != p.scheme || req.URL.Host != p.host {
 		if req.Body != nil {
 			_ = req.Body.Close()
@@ -48,7 +48,7 @@ func (p pinned) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	resp, err := p.next.RoundTrip(req)
 	if err != nil {
-		return nil, explain(err)
+		return nil, wrapError(err)
 	}
 	resp.Body = &cappedBody{body: resp.Body, left: endpointMaxBody, release: func() {}}
 	return resp, nil

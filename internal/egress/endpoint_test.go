@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestForEndpoint_callsNothingElse(t *testing.T) {
+func TestForEndpoint_reachesOnlyItsEndpoint(t *testing.T) {
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("another server was called") }))
 	defer other.Close()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

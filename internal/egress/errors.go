@@ -29,15 +29,15 @@ type StatusError struct{ Code int }
 // Error returns the status code only.
 func (e *StatusError) Error() string { return fmt.Sprintf("unexpected status %d", e.Code) }
 
-// MemberError is a member of a JSON document with the wrong type. Its name comes from the reader's type, not from the document.
-type MemberError struct{ Name string }
+// FieldTypeError is a member of a JSON document with the wrong type. Its name comes from the reader's type, not from the document.
+type FieldTypeError struct{ Name string }
 
 // Error names the member.
-func (e *MemberError) Error() string { return e.Name + " has the wrong type" }
+func (e *FieldTypeError) Error() string { return e.Name + " has the wrong type" }
 
 // Error joins a reason that anyone may read with a cause for operators.
 type Error struct {
-	Reason error // one of the sentinels of this package, or a *MemberError
+	Reason error // one of the sentinels of this package, or a *FieldTypeError
 	Cause  error // may name addresses; for logs only
 }
 
@@ -47,16 +47,16 @@ func (e *Error) Error() string { return e.Reason.Error() }
 // Unwrap returns both, so errors.Is finds the reason.
 func (e *Error) Unwrap() []error { return []error{e.Reason, e.Cause} }
 
-// explain turns an error of the HTTP stack into an *Error. A caller's own cancellation stays recognizable as such.
-func explain(err error) error {
-	var known *Error
-	if err == nil || errors.As(err, &known) {
+// wrapError turns an error of the HTTP stack into an *Error. A caller's own cancellation stays recognizable as such.
+func wrapError(err error) error {
+	var wrapped *Error
+	if err == nil || errors.As(err, &wrapped) {
 		return err
 	}
-	return &Error{Reason: reasonOf(err), Cause: err}
+	return &Error{Reason: classifyError(err), Cause: err}
 }
 
-func reasonOf(err error) error {
+func classifyError(err error) error {
 	var (
 		dns       *net.DNSError
 		timeout   net.Error

@@ -13,24 +13,24 @@ import (
 )
 
 const (
-	nextServer    = time.Second // until the next name server is asked too
-	rounds        = 2           // in which each of them is asked: a packet may be lost
-	silenceMemory = time.Minute // for how long a silent server is asked last
-	resolvConf    = "/etc/resolv.conf"
+	nextServerDelay     = time.Second // until the next name server is asked too
+	attemptsPerServer   = 2           // in which each of them is asked: a packet may be lost
+	unresponsivePenalty = time.Minute // for how long a silent server is asked last
+	resolvConf          = "/etc/resolv.conf"
 )
 
 // nameservers are interchangeable recursive name servers. The Go resolver waits five seconds for each before it asks the next, which is
 // longer than a connection may take. Here the next one is asked after a second, while the earlier ones may still answer.
 type nameservers struct {
 	list  func() []netip.AddrPort // in order of preference; none: the Go resolver's choice
-	after time.Duration           // until the next one is asked too
+	delay time.Duration           // until the next one is asked too
 
-	mu     sync.Mutex
-	silent map[netip.AddrPort]time.Time // since when; guarded by mu
+	mu           sync.Mutex
+	unresponsive map[netip.AddrPort]time.Time // since when; guarded by mu
 }
 
 func newNameservers(list func() []netip.AddrPort) *nameservers {
-	return &nameservers{list: list, after: nextServer, silent: make(map[netip.AddrPort]time.Time)}
+	return &nameservers{list: list, delay: nextServerDelay, unresponsive: make(map[netip.AddrPort]time.Time)}
 }
 
 // SystemResolver asks the name servers of the system. A process that makes it its net.DefaultResolver reaches its peers, identity
@@ -46,7 +46,7 @@ func (n *nameservers) resolver() *net.Resolver { return &net.Resolver{PreferGo: 
 
 // dial makes the connection for one question of the Go resolver, which names the server that it would ask.
 func (n *nameservers) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	servers := n.order()
+	servers := n.orderedServers()
 	if len(servers) == 0 {
 		return Dial(ctx, ToDNS, network, address)
 	}
@@ -57,107 +57,107 @@ func (n *nameservers) dial(ctx context.Context, network, address string) (net.Co
 	if err != nil {
 		return nil, err
 	}
-	return &question{UDPConn: socket, servers: servers, after: n.after, note: n.note}, nil
+	return &queryConn{UDPConn: socket, servers: servers, delay: n.delay, recordResult: n.recordResult}, nil
 }
 
-// order returns the servers to ask; those that failed recently come last.
-func (n *nameservers) order() []netip.AddrPort {
+// orderedServers returns the servers to ask; those that failed recently come last.
+func (n *nameservers) orderedServers() []netip.AddrPort {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	servers := slices.Clone(n.list())
-	late := func(server netip.AddrPort) int {
-		if since, known := n.silent[server]; known && time.Since(since) < silenceMemory {
+	penalty := func(server netip.AddrPort) int {
+		if since, known := n.unresponsive[server]; known && time.Since(since) < unresponsivePenalty {
 			return 1
 		}
 		return 0
 	}
-	slices.SortStableFunc(servers, func(a, b netip.AddrPort) int { return late(a) - late(b) })
+	slices.SortStableFunc(servers, func(a, b netip.AddrPort) int { return penalty(a) - penalty(b) })
 	return servers
 }
 
-// note records which server answered, and which earlier ones failed.
-func (n *nameservers) note(answered netip.AddrPort, silent []netip.AddrPort) {
+// recordResult records which server answered, and which earlier ones failed.
+func (n *nameservers) recordResult(responder netip.AddrPort, unresponsive []netip.AddrPort) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	delete(n.silent, answered)
-	for _, server := range silent {
-		n.silent[server] = time.Now()
+	delete(n.unresponsive, responder)
+	for _, server := range unresponsive {
+		n.unresponsive[server] = time.Now()
 	}
-	if len(n.silent) > 100 { // the system's name servers may keep changing
-		clear(n.silent)
+	if len(n.unresponsive) > 100 { // the system's name servers may keep changing
+		clear(n.unresponsive)
 	}
 }
 
-// question is the socket of one question to several servers; the first answer counts.
-type question struct {
+// queryConn is the socket of one question to several servers; the first answer counts.
+type queryConn struct {
 	*net.UDPConn
-	servers []netip.AddrPort
-	after   time.Duration
-	note    func(answered netip.AddrPort, silent []netip.AddrPort)
+	servers      []netip.AddrPort
+	delay        time.Duration
+	recordResult func(responder netip.AddrPort, silent []netip.AddrPort)
 
 	message []byte
 	failed  int // answers that were none
-	later   []*time.Timer
+	timers  []*time.Timer
 }
 
 // Write queries the first server, and then the others while there is no answer.
-func (q *question) Write(message []byte) (int, error) {
+func (q *queryConn) Write(message []byte) (int, error) {
 	message = bytes.Clone(message)
 	q.message = message
-	for i := 1; i < rounds*len(q.servers); i++ {
+	for i := 1; i < attemptsPerServer*len(q.servers); i++ {
 		server := q.servers[i%len(q.servers)]
-		q.later = append(q.later, time.AfterFunc(time.Duration(i)*q.after, func() { _, _ = q.ask(message, server) }))
+		q.timers = append(q.timers, time.AfterFunc(time.Duration(i)*q.delay, func() { _, _ = q.send(message, server) }))
 	}
-	n, err := q.ask(message, q.servers[0])
-	if err != nil && len(q.later) > 0 {
+	n, err := q.send(message, q.servers[0])
+	if err != nil && len(q.timers) > 0 {
 		return len(message), nil // this server is unreachable; the next may not be
 	}
 	return n, err
 }
 
-func (q *question) ask(message []byte, server netip.AddrPort) (int, error) {
-	Called.count(ToDNS, server.String(), server.String())
+func (q *queryConn) send(message []byte, server netip.AddrPort) (int, error) {
+	DefaultCounter.count(ToDNS, server.String(), server.String())
 	return q.WriteToUDPAddrPort(message, server)
 }
 
 // Read returns the first answer. A server's failure is returned only if all others fail too. The resolver validates the rest.
-func (q *question) Read(answer []byte) (int, error) {
+func (q *queryConn) Read(buf []byte) (int, error) {
 	for {
-		n, from, err := q.ReadFromUDPAddrPort(answer)
+		n, from, err := q.ReadFromUDPAddrPort(buf)
 		if err != nil {
 			return n, err
 		}
-		i := slices.IndexFunc(q.servers, func(asked netip.AddrPort) bool { return plain(asked) == plain(from) })
-		if i < 0 || n < headerSize || !bytes.HasPrefix(q.message, answer[:2]) {
+		i := slices.IndexFunc(q.servers, func(server netip.AddrPort) bool { return normalizeAddr(server) == normalizeAddr(from) })
+		if i < 0 || n < headerSize || !bytes.HasPrefix(q.message, buf[:2]) {
 			continue
 		}
-		if code := answer[3] & 0x0f; code == serverFailure || code == refused {
+		if code := buf[3] & 0x0f; code == rcodeServerFailure || code == rcodeRefused {
 			if q.failed++; q.failed < len(q.servers) {
-				_, _ = q.ask(q.message, q.servers[q.failed])
+				_, _ = q.send(q.message, q.servers[q.failed])
 				continue
 			}
 			return n, nil
 		}
-		q.note(q.servers[i], q.servers[:i])
+		q.recordResult(q.servers[i], q.servers[:i])
 		return n, nil
 	}
 }
 
 // Of a DNS message (RFC 1035 §4.1.1).
 const (
-	headerSize    = 12
-	serverFailure = 2
-	refused       = 5
+	headerSize         = 12
+	rcodeServerFailure = 2
+	rcodeRefused       = 5
 )
 
-// plain normalizes an address for comparison: mapped ones become IPv4, and a zone has two spellings.
-func plain(a netip.AddrPort) netip.AddrPort {
+// normalizeAddr normalizes an address for comparison: mapped ones become IPv4, and a zone has two spellings.
+func normalizeAddr(a netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(a.Addr().Unmap().WithZone(""), a.Port())
 }
 
 // Close ends the question.
-func (q *question) Close() error {
-	for _, timer := range q.later {
+func (q *queryConn) Close() error {
+	for _, timer := range q.timers {
 		timer.Stop()
 	}
 	return q.UDPConn.Close()

@@ -10,10 +10,10 @@ import (
 	"domicile/internal/egress/dnstest"
 )
 
-const sought = "idp.acme.example"
+const testHostname = "idp.acme.example"
 
-// asking is name servers of which the next one is asked soon.
-func asking(servers ...*dnstest.Server) *nameservers {
+// newTestNameservers is name servers of which the next one is asked soon.
+func newTestNameservers(servers ...*dnstest.Server) *nameservers {
 	n := newNameservers(func() []netip.AddrPort {
 		var list []netip.AddrPort
 		for _, server := range servers {
@@ -21,64 +21,64 @@ func asking(servers ...*dnstest.Server) *nameservers {
 		}
 		return list
 	})
-	n.after = 50 * time.Millisecond
+	n.delay = 50 * time.Millisecond
 	return n
 }
 
-func named(t *testing.T) *dnstest.Server {
+func startDNSServer(t *testing.T) *dnstest.Server {
 	t.Helper()
 	server := dnstest.New(t)
-	server.SetAddresses(sought, []netip.Addr{netip.MustParseAddr("127.0.0.1")})
-	server.Set(sought, strings.Repeat("x", 300), strings.Repeat("y", 300))
+	server.SetAddresses(testHostname, []netip.Addr{netip.MustParseAddr("127.0.0.1")})
+	server.SetTXT(testHostname, strings.Repeat("x", 300), strings.Repeat("y", 300))
 	return server
 }
 
-// TestNameservers: while one is silent, fails or talks nonsense the other one answers, in time for a connection, and is asked first
+// TestNameservers_failOverToNextServer: while one is silent, fails or talks nonsense the other one answers, in time for a connection, and is asked first
 // from then on; an answer that is too long for a packet comes from it too.
-func TestNameservers(t *testing.T) {
-	for name, mood := range map[string]dnstest.Mood{
+func TestNameservers_failOverToNextServer(t *testing.T) {
+	for name, mode := range map[string]dnstest.Mode{
 		"silent": dnstest.Silent, "failing": dnstest.Failing, "refusing": dnstest.Refusing, "garbled": dnstest.Garbled,
 	} {
 		t.Run(name, func(t *testing.T) {
-			first, second := named(t), named(t)
-			first.Feel(mood)
-			r := asking(first, second).resolver()
-			began := time.Now()
-			found, err := r.LookupNetIP(t.Context(), "ip4", sought+".")
+			first, second := startDNSServer(t), startDNSServer(t)
+			first.SetMode(mode)
+			r := newTestNameservers(first, second).resolver()
+			start := time.Now()
+			found, err := r.LookupNetIP(t.Context(), "ip4", testHostname+".")
 			if err != nil || len(found) != 1 || found[0].Unmap() != netip.MustParseAddr("127.0.0.1") {
 				t.Fatalf("%v, %v", found, err)
 			}
-			if took := time.Since(began); took > defaultConnect {
+			if took := time.Since(start); took > defaultConnectTimeout {
 				t.Errorf("it took %s", took)
 			}
-			asked := first.Asked("udp")
-			records, err := r.LookupTXT(t.Context(), sought+".")
+			queriesBefore := first.QueryCount("udp")
+			records, err := r.LookupTXT(t.Context(), testHostname+".")
 			if err != nil || len(records) != 2 || len(records[1]) != 300 {
 				t.Errorf("%v, %v", records, err)
 			}
-			if again := first.Asked("udp") - asked; again != 0 && mood == dnstest.Silent {
-				t.Errorf("the silent one was asked %d times again before the other", again)
+			if extra := first.QueryCount("udp") - queriesBefore; extra != 0 && mode == dnstest.Silent {
+				t.Errorf("the silent one was asked %d times again before the other", extra)
 			}
 		})
 	}
 }
 
-// TestNameservers_lostPacket: a lone server is asked again.
-func TestNameservers_lostPacket(t *testing.T) {
-	server := named(t)
-	server.Feel(dnstest.Silent)
-	r := asking(server).resolver()
+// TestNameservers_retryAfterLostPacket: a lone server is asked again.
+func TestNameservers_retryAfterLostPacket(t *testing.T) {
+	server := startDNSServer(t)
+	server.SetMode(dnstest.Silent)
+	r := newTestNameservers(server).resolver()
 	found := make(chan error)
 	go func() {
-		_, err := r.LookupNetIP(t.Context(), "ip4", sought+".")
+		_, err := r.LookupNetIP(t.Context(), "ip4", testHostname+".")
 		found <- err
 	}()
-	for deadline := time.Now().Add(10 * time.Second); server.Asked("udp") == 0; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(10 * time.Second); server.QueryCount("udp") == 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("nobody asks")
 		}
 	}
-	server.Feel(dnstest.Truthful)
+	server.SetMode(dnstest.Normal)
 	if err := <-found; err != nil {
 		t.Error(err)
 	}

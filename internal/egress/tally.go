@@ -28,58 +28,60 @@ const (
 	ToTelemetry   Kind = "telemetry"
 )
 
-// Called counts the outgoing calls of this process. It is global, like net.DefaultResolver.
-var Called = NewTally()
+// DefaultCounter counts the outgoing calls of this process. It is global, like net.DefaultResolver.
+var DefaultCounter = NewCounter()
 
-// Counting returns a context under which Called counts each address that is dialled, whether or not it answers.
-func Counting(ctx context.Context, kind Kind, host string) context.Context {
+// WithCounting returns a context under which Called counts each address that is dialled, whether or not it answers.
+func WithCounting(ctx context.Context, kind Kind, host string) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, address string, err error) {
 		if !errors.Is(err, ErrRefusedAddress) { // no packet left
-			Called.count(kind, host, address)
+			DefaultCounter.count(kind, host, address)
 		}
 	}})
 }
 
 // Dial opens a counted connection to an address that the operator chose, so without a guard.
 func Dial(ctx context.Context, kind Kind, network, address string) (net.Conn, error) {
-	return new(net.Dialer).DialContext(Counting(ctx, kind, address), network, address)
+	return new(net.Dialer).DialContext(WithCounting(ctx, kind, address), network, address)
 }
 
 // Tenants choose hosts, and hosts change their addresses. Beyond these numbers of rows, new addresses and then new hosts are counted together.
 const (
-	maxAddresses = 30_000
-	maxHosts     = 40_000
-	others       = "others"
+	maxAddresses  = 30_000
+	maxHosts      = 40_000
+	overflowLabel = "others"
 )
 
-// Tally counts calls by destination. It is safe for concurrent use.
-type Tally struct {
-	// Grew has a value once there is a new destination.
-	Grew chan struct{}
+// Counter counts calls by destination. It is safe for concurrent use.
+type Counter struct {
+	// NewDestination has a value once there is a new destination.
+	NewDestination chan struct{}
 
 	mu    sync.Mutex
 	rows  []api.Called      // in the order in which they came; guarded by mu
 	index map[[3]string]int // guarded by mu
 }
 
-// NewTally makes an empty one.
-func NewTally() *Tally { return &Tally{Grew: make(chan struct{}, 1), index: make(map[[3]string]int)} }
+// NewCounter makes an empty one.
+func NewCounter() *Counter {
+	return &Counter{NewDestination: make(chan struct{}, 1), index: make(map[[3]string]int)}
+}
 
-func (t *Tally) count(kind Kind, host, address string) {
+func (t *Counter) count(kind Kind, host, address string) {
 	now := time.Now().UTC().Truncate(time.Second)
 	t.Add(api.Called{Kind: string(kind), Host: host, Address: address, Count: 1, First: now, Last: now})
 }
 
 // Add counts calls, also those from before a restart.
-func (t *Tally) Add(c api.Called) {
+func (t *Counter) Add(c api.Called) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	key := [3]string{c.Kind, c.Host, c.Address}
 	if _, known := t.index[key]; !known && len(t.rows) >= maxAddresses {
-		key[2] = others
+		key[2] = overflowLabel
 	}
 	if _, known := t.index[key]; !known && len(t.rows) >= maxHosts {
-		key[1] = others
+		key[1] = overflowLabel
 	}
 	if i, known := t.index[key]; known {
 		row := &t.rows[i]
@@ -90,13 +92,13 @@ func (t *Tally) Add(c api.Called) {
 	c.Host, c.Address = key[1], key[2]
 	t.index[key], t.rows = len(t.rows), append(t.rows, c)
 	select {
-	case t.Grew <- struct{}{}:
+	case t.NewDestination <- struct{}{}:
 	default:
 	}
 }
 
 // Rows returns all destinations. Later calls return them in the same order, with new ones at the end.
-func (t *Tally) Rows() []api.Called {
+func (t *Counter) Rows() []api.Called {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.Clone(t.rows)

@@ -17,7 +17,7 @@ func TestDial_isCounted(t *testing.T) {
 	defer listener.Close()
 	address := listener.Addr().String()
 	count := func() uint64 {
-		rows := Called.Rows()
+		rows := DefaultCounter.Rows()
 		if i := slices.IndexFunc(rows, func(c api.Called) bool { return c.Kind == "mail" && c.Address == address }); i >= 0 {
 			return rows[i].Count
 		}
@@ -30,18 +30,18 @@ func TestDial_isCounted(t *testing.T) {
 	}
 	defer conn.Close()
 	if count() != before+1 {
-		t.Errorf("counted: %+v", Called.Rows())
+		t.Errorf("counted: %+v", DefaultCounter.Rows())
 	}
 }
 
-func TestTally_bounded(t *testing.T) {
-	tally := NewTally()
+func TestCounter_bounded(t *testing.T) {
+	counter := NewCounter()
 	for i := range maxHosts + 100 {
-		tally.count(ToApplication, strconv.Itoa(i), strconv.Itoa(i))
+		counter.count(ToApplication, strconv.Itoa(i), strconv.Itoa(i))
 	}
-	tally.count(ToApplication, "0", "0")
-	rows := tally.Rows()
-	if last := rows[len(rows)-1]; len(rows) != maxHosts+1 || rows[0].Count != 2 || rows[maxAddresses].Address != others || last.Host != others || last.Count != 100 {
+	counter.count(ToApplication, "0", "0")
+	rows := counter.Rows()
+	if last := rows[len(rows)-1]; len(rows) != maxHosts+1 || rows[0].Count != 2 || rows[maxAddresses].Address != overflowLabel || last.Host != overflowLabel || last.Count != 100 {
 		t.Errorf("%d rows, from %+v to %+v", len(rows), rows[0], last)
 	}
 }

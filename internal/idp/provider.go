@@ -80,13 +80,13 @@ const (
 )
 
 //go:embed providers.json
-var file []byte
+var providersJSON []byte
 
 // All has every provider. The last stands for those that are not known.
 var All = func() (all []Provider) {
-	rows := json.NewDecoder(bytes.NewReader(file))
-	rows.DisallowUnknownFields()
-	if err := rows.Decode(&all); err != nil {
+	decoder := json.NewDecoder(bytes.NewReader(providersJSON))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&all); err != nil {
 		panic(err)
 	}
 	return all
@@ -95,31 +95,31 @@ var All = func() (all []Provider) {
 // Other reports whether it stands for all that are not known.
 func (p *Provider) Other() bool { return p.ID == All[len(All)-1].ID }
 
-// Named finds a provider by its id, or the one for all others.
-func Named(id string) *Provider {
-	return first(func(p *Provider) bool { return p.ID == id })
+// ByID finds a provider by its id, or the one for all others.
+func ByID(id string) *Provider {
+	return findProvider(func(p *Provider) bool { return p.ID == id })
 }
 
-// Of finds the provider of an issuer or authority, or the one for all others.
-func Of(issuer string) *Provider {
+// ByIssuer finds the provider of an issuer or authority, or the one for all others.
+func ByIssuer(issuer string) *Provider {
 	u, err := url.Parse(issuer)
 	if err != nil {
 		u = new(url.URL)
 	}
 	host := strings.ToLower(u.Hostname())
-	return first(func(p *Provider) bool { return p.has(host, u.Path) })
+	return findProvider(func(p *Provider) bool { return p.matchesIssuer(host, u.Path) })
 }
 
-func first(fits func(*Provider) bool) *Provider {
+func findProvider(match func(*Provider) bool) *Provider {
 	for i := range All {
-		if fits(&All[i]) {
+		if match(&All[i]) {
 			return &All[i]
 		}
 	}
 	return &All[len(All)-1]
 }
 
-func (p *Provider) has(host, path string) bool {
+func (p *Provider) matchesIssuer(host, path string) bool {
 	for _, known := range p.Hosts {
 		if host == known || known[0] == '.' && strings.HasSuffix(host, known) {
 			return true
@@ -128,9 +128,9 @@ func (p *Provider) has(host, path string) bool {
 	return p.Path != "" && strings.Contains(path, p.Path)
 }
 
-// NameOf returns the name of an issuer's provider, or the issuer's host if the provider is unknown.
-func NameOf(issuer string) string {
-	if p := Of(issuer); !p.Other() {
+// DisplayName returns the name of an issuer's provider, or the issuer's host if the provider is unknown.
+func DisplayName(issuer string) string {
+	if p := ByIssuer(issuer); !p.Other() {
 		return p.Name
 	}
 	if address, err := url.Parse(issuer); err == nil && address.Host != "" {
@@ -139,8 +139,8 @@ func NameOf(issuer string) string {
 	return issuer
 }
 
-// Failure classifies a provider's error description. The text is untrusted, so only its prefix is compared.
-func (p *Provider) Failure(description string) Failure {
+// ClassifyError classifies a provider's error description. The text is untrusted, so only its prefix is compared.
+func (p *Provider) ClassifyError(description string) Failure {
 	for _, known := range []map[string]Failure{p.Failures, All[len(All)-1].Failures} {
 		for prefix, failure := range known { // any order: no prefix begins with another one
 			if strings.HasPrefix(description, prefix) {

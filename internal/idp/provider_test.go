@@ -8,7 +8,7 @@ import (
 
 const tenant = "7a9b1c1e-0000-4000-8000-000000000001"
 
-func TestOf(t *testing.T) {
+func TestByIssuer(t *testing.T) {
 	for issuer, want := range map[string]string{
 		"https://login.microsoftonline.com/" + tenant + "/v2.0": "entra",
 		"https://LOGIN.microsoftonline.com/" + tenant + "/v2.0": "entra",
@@ -32,15 +32,15 @@ func TestOf(t *testing.T) {
 		"https://acme.okta.com/realms/x":                        "okta",
 		"::":                                                    "generic", "": "generic",
 	} {
-		if got := idp.Of(issuer).ID; got != want {
+		if got := idp.ByIssuer(issuer).ID; got != want {
 			t.Errorf("%q is %s, want %s", issuer, got, want)
 		}
 	}
 }
 
-func TestFailure(t *testing.T) {
-	entra := idp.Of("https://login.microsoftonline.com/" + tenant + "/v2.0")
-	okta := idp.Of("https://acme.okta.com")
+func TestProvider_ClassifyError(t *testing.T) {
+	entra := idp.ByIssuer("https://login.microsoftonline.com/" + tenant + "/v2.0")
+	okta := idp.ByIssuer("https://acme.okta.com")
 	for _, test := range []struct {
 		profile     *idp.Provider
 		description string
@@ -54,7 +54,7 @@ func TestFailure(t *testing.T) {
 		{okta, "AADSTS50105: foreign", idp.FailureUnknown},
 		{okta, "", idp.FailureUnknown},
 	} {
-		if got := test.profile.Failure(test.description); got != test.want {
+		if got := test.profile.ClassifyError(test.description); got != test.want {
 			t.Errorf("%s %q: %q, want %q", test.profile.ID, test.description, got, test.want)
 		}
 	}

@@ -21,7 +21,7 @@ type pattern struct {
 func NewCatalog(formats []string) *Catalog {
 	c := &Catalog{}
 	for _, format := range formats {
-		literals, verbs := split(format)
+		literals, verbs := splitFormat(format)
 		c.patterns = append(c.patterns, pattern{format, literals, verbs, len(strings.Join(literals, "")) + 2*strings.Count(string(verbs), "q")})
 	}
 	slices.SortFunc(c.patterns, func(a, b pattern) int { return cmp.Or(b.length-a.length, cmp.Compare(a.format, b.format)) })
@@ -34,14 +34,14 @@ func (c *Catalog) Parse(text string) (Message, bool) {
 		if !strings.HasSuffix(text, p.literals[len(p.verbs)]) {
 			continue
 		}
-		if args, ok := match(text, p.literals, p.verbs); ok {
+		if args, ok := matchPattern(text, p.literals, p.verbs); ok {
 			return Message{p.format, args}, true
 		}
 	}
 	return Message{}, false
 }
 
-func match(text string, literals []string, verbs []byte) ([]any, bool) {
+func matchPattern(text string, literals []string, verbs []byte) ([]any, bool) {
 	text, ok := strings.CutPrefix(text, literals[0])
 	if !ok || len(verbs) == 0 {
 		return nil, ok && text == ""
@@ -51,7 +51,7 @@ func match(text string, literals []string, verbs []byte) ([]any, bool) {
 			continue
 		}
 		if arg, ok := parseArg(verbs[0], text[:end]); ok {
-			if rest, ok := match(text[end:], literals[1:], verbs[1:]); ok {
+			if rest, ok := matchPattern(text[end:], literals[1:], verbs[1:]); ok {
 				return append([]any{arg}, rest...), true
 			}
 		}

@@ -22,7 +22,7 @@ func New(format string, args ...any) Message {
 	m := Message{Format: format, Args: slices.Clone(args)}
 	for i, verb := range m.Verbs() {
 		if i < len(args) {
-			m.Args[i] = simplify(verb, args[i])
+			m.Args[i] = normalizeArg(verb, args[i])
 		}
 	}
 	return m
@@ -31,8 +31,8 @@ func New(format string, args ...any) Message {
 // Text returns a message for a finished sentence whose format is not known.
 func Text(text string) Message { return Message{Format: "%s", Args: []any{text}} }
 
-// simplify returns a value that the verb formats exactly like arg.
-func simplify(verb byte, arg any) any {
+// normalizeArg returns a value that the verb formats exactly like arg.
+func normalizeArg(verb byte, arg any) any {
 	switch verb {
 	case 'd':
 		if n, err := strconv.Atoi(fmt.Sprintf("%d", arg)); err == nil {
@@ -63,12 +63,12 @@ func (m Message) String() string { return fmt.Sprintf(m.Format, m.Args...) }
 
 // Verbs returns the verb for each argument, such as 'd' for %d.
 func (m Message) Verbs() []byte {
-	_, verbs := split(m.Format)
+	_, verbs := splitFormat(m.Format)
 	return verbs
 }
 
-// split returns the verbs of a format and the literal text around them. There is one more literal than there are verbs.
-func split(format string) (literals []string, verbs []byte) {
+// splitFormat returns the verbs of a format and the literal text around them. There is one more literal than there are verbs.
+func splitFormat(format string) (literals []string, verbs []byte) {
 	literal := ""
 	for {
 		before, after, _ := strings.Cut(format, "%")

@@ -19,9 +19,9 @@ var commit string
 var archived string
 
 // Version returns the release, "v0.3", or what precedes it, with the commit: "v0.3-dev+0123456789ab".
-func Version() string { return versionOf(number, Commit()) }
+func Version() string { return formatVersion(number, Commit()) }
 
-func versionOf(number, commit string) string {
+func formatVersion(number, commit string) string {
 	if commit == "" || !strings.HasSuffix(number, "-dev") {
 		return number
 	}
@@ -31,11 +31,11 @@ func versionOf(number, commit string) string {
 // Commit returns the commit that the binary was built from, or "" if it is unknown.
 func Commit() string {
 	info, _ := debug.ReadBuildInfo()
-	return commitOf(commit, archived, info)
+	return resolveCommit(commit, archived, info)
 }
 
-// commitOf trusts the go command last, because it uses any repository above the source directory.
-func commitOf(linked, archived string, info *debug.BuildInfo) string {
+// resolveCommit trusts the go command last, because it uses any repository above the source directory.
+func resolveCommit(linked, archived string, info *debug.BuildInfo) string {
 	if linked != "" {
 		return linked
 	}
@@ -52,11 +52,11 @@ func commitOf(linked, archived string, info *debug.BuildInfo) string {
 	return ""
 }
 
-// Long is the output of --version: everything that a bug report needs.
-func Long() string {
-	known := Commit()
-	if known == "" {
-		known = "unknown"
+// LongVersion is the output of --version: everything that a bug report needs.
+func LongVersion() string {
+	hash := Commit()
+	if hash == "" {
+		hash = "unknown"
 	}
-	return Version() + " (commit " + known + ", " + runtime.Version() + " " + runtime.GOOS + "/" + runtime.GOARCH + ")"
+	return Version() + " (commit " + hash + ", " + runtime.Version() + " " + runtime.GOOS + "/" + runtime.GOARCH + ")"
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // The number in the source is the one that CHANGELOG.md is written for; what is under "Next" is not released.
-func TestNumber_isThatOfTheChangelog(t *testing.T) {
+func TestNumber_matchesChangelog(t *testing.T) {
 	text, err := os.ReadFile("../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
@@ -18,16 +18,16 @@ func TestNumber_isThatOfTheChangelog(t *testing.T) {
 	if len(headings) != 2 {
 		t.Fatalf("CHANGELOG.md has the releases %v", headings)
 	}
-	newest, before := headings[0][1], headings[1][1]
+	newest, previous := headings[0][1], headings[1][1]
 	if newest != "Next" && number != newest {
 		t.Errorf("CHANGELOG.md begins with %s: release.go must say so, too, not %s", newest, number)
 	}
-	if newest == "Next" && (!strings.HasSuffix(number, "-dev") || strings.HasPrefix(number, before)) {
-		t.Errorf("CHANGELOG.md begins with what follows %s: release.go must name the next release, with -dev, not %s", before, number)
+	if newest == "Next" && (!strings.HasSuffix(number, "-dev") || strings.HasPrefix(number, previous)) {
+		t.Errorf("CHANGELOG.md begins with what follows %s: release.go must name the next release, with -dev, not %s", previous, number)
 	}
 }
 
-func TestCommitOf(t *testing.T) {
+func TestResolveCommit(t *testing.T) {
 	const hash = "0123456789abcdef0123456789abcdef01234567"
 	built := &debug.BuildInfo{Settings: []debug.BuildSetting{{Key: "vcs.revision", Value: "by go"}}}
 	for name, tc := range map[string]struct {
@@ -41,12 +41,12 @@ func TestCommitOf(t *testing.T) {
 		"copy without history":               {"", "$Format:%H$\n", new(debug.BuildInfo), ""},
 		"go build without build information": {"", "$Format:%H$\n", nil, ""},
 	} {
-		if got := commitOf(tc.linked, tc.archived, tc.info); got != tc.want {
+		if got := resolveCommit(tc.linked, tc.archived, tc.info); got != tc.want {
 			t.Errorf("%s: commit %q, want %q", name, got, tc.want)
 		}
 	}
 	for _, tc := range [][3]string{{"v0.3", hash, "v0.3"}, {"v0.3-dev", hash, "v0.3-dev+0123456789ab"}, {"v0.3-dev", "", "v0.3-dev"}} {
-		if got := versionOf(tc[0], tc[1]); got != tc[2] {
+		if got := formatVersion(tc[0], tc[1]); got != tc[2] {
 			t.Errorf("%s of %s is %s, want %s", tc[0], tc[1], got, tc[2])
 		}
 	}

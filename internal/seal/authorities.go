@@ -77,8 +77,8 @@ func (a *Authorities) add(block *pem.Block) error {
 	if err != nil {
 		return err
 	}
-	if len(a.certificates) > 0 && !identity.SamePlace(a.Identity) {
-		return foreignError(identity, a.Identity)
+	if len(a.certificates) > 0 && !identity.SameCluster(a.Identity) {
+		return newWrongClusterError(identity, a.Identity)
 	}
 	a.Identity, a.certificates = identity, append(a.certificates, certificate)
 	return nil
@@ -135,8 +135,8 @@ func (a *Authorities) Revoke(key Secret, certPEM []byte, now time.Time) (Identit
 	if err != nil {
 		return Identity{}, err
 	}
-	node, err := a.nodeOf(leaf)
-	if err != nil || a.revoked(leaf) {
+	node, err := a.claimedIdentity(leaf)
+	if err != nil || a.isRevoked(leaf) {
 		return node, err
 	}
 	der, err := x509.CreateRevocationList(rand.Reader, &x509.RevocationList{
@@ -149,23 +149,23 @@ func (a *Authorities) Revoke(key Secret, certPEM []byte, now time.Time) (Identit
 	return node, a.add(&pem.Block{Type: blockRevocations, Bytes: der})
 }
 
-func (a *Authorities) revoked(leaf *x509.Certificate) bool {
+func (a *Authorities) isRevoked(leaf *x509.Certificate) bool {
 	return slices.ContainsFunc(a.revocations, func(list *x509.RevocationList) bool {
 		return slices.ContainsFunc(list.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(leaf.SerialNumber) == 0 })
 	})
 }
 
-// nodeOf returns which node of the cluster a certificate claims to be.
-func (a *Authorities) nodeOf(leaf *x509.Certificate) (Identity, error) {
+// claimedIdentity returns which node of the cluster a certificate claims to be.
+func (a *Authorities) claimedIdentity(leaf *x509.Certificate) (Identity, error) {
 	node, err := CertificateIdentity(leaf)
-	if err == nil && !node.SamePlace(a.Identity) {
-		return Identity{}, foreignError(node, a.Identity)
+	if err == nil && !node.SameCluster(a.Identity) {
+		return Identity{}, newWrongClusterError(node, a.Identity)
 	}
 	return node, err
 }
 
-// Trust returns an error if a certificate that was accepted before is no longer trusted.
-func (a *Authorities) Trust(leaf *x509.Certificate) error {
+// CheckTrusted returns an error if a certificate that was accepted before is no longer trusted.
+func (a *Authorities) CheckTrusted(leaf *x509.Certificate) error {
 	_, err := a.verify(leaf, x509.ExtKeyUsageAny, time.Now())
 	return err
 }
@@ -173,7 +173,7 @@ func (a *Authorities) Trust(leaf *x509.Certificate) error {
 // verify checks a node's certificate as of a time. The identity comes first, because "region eu, want us" tells an operator more than
 // "unknown authority"; then the chain, without which the identity would be a mere claim.
 func (a *Authorities) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage, at time.Time) (Identity, error) {
-	node, err := a.nodeOf(leaf)
+	node, err := a.claimedIdentity(leaf)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -182,16 +182,16 @@ func (a *Authorities) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage, at 
 		roots.AddCert(certificate)
 	}
 	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: at}); err != nil {
-		return Identity{}, fmt.Errorf("certificate of %s: %w", node.Node, chainError(leaf, err))
+		return Identity{}, fmt.Errorf("certificate of %s: %w", node.Node, translateChainError(leaf, err))
 	}
-	if a.revoked(leaf) {
+	if a.isRevoked(leaf) {
 		return Identity{}, fmt.Errorf("certificate of %s: %w", node.Node, ErrRevoked)
 	}
 	return node, nil
 }
 
-// chainError replaces the errors of package x509 that operators meet with ones that callers can explain.
-func chainError(leaf *x509.Certificate, err error) error {
+// translateChainError replaces the errors of package x509 that operators meet with ones that callers can explain.
+func translateChainError(leaf *x509.Certificate, err error) error {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return ErrUnknownAuthority
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// revoking returns a region's CA file in which certificates are revoked.
-func (r region) revoking(t testing.TB, certificates ...[]byte) []byte {
+// caFileWithRevoked returns a region's CA file in which certificates are revoked.
+func (r region) caFileWithRevoked(t testing.TB, certificates ...[]byte) []byte {
 	t.Helper()
 	a, err := ParseAuthorities(r.cert)
 	for _, certificate := range certificates {
@@ -25,29 +25,29 @@ func TestRevoke(t *testing.T) {
 	us := newRegion(t, "us")
 	lost, _ := us.issue(t, "us-1", time.Now(), time.Hour)
 	next, _ := us.issue(t, "us-1", time.Now(), time.Hour)
-	a, err := ParseAuthorities(us.revoking(t, lost, lost))
+	a, err := ParseAuthorities(us.caFileWithRevoked(t, lost, lost))
 	if err != nil || len(a.revocations) != 1 {
 		t.Fatalf("%+v, %v", a, err)
 	}
-	assertRefused(t, a.Trust(parseOne(t, lost)), "us-1", "revoked")
-	if err := a.Trust(parseOne(t, next)); err != nil {
+	assertErrorContains(t, a.CheckTrusted(mustParseCertificate(t, lost)), "us-1", "revoked")
+	if err := a.CheckTrusted(mustParseCertificate(t, next)); err != nil {
 		t.Errorf("the node's next certificate: %v", err)
 	}
 	foreign, _ := newRegion(t, "eu").issue(t, "eu-1", time.Now(), time.Hour)
 	_, err = a.Revoke(us.key, foreign, time.Now())
-	assertRefused(t, err, `region "eu"`)
+	assertErrorContains(t, err, `region "eu"`)
 }
 
 func FuzzAuthorities(f *testing.F) {
 	us := newRegion(f, "us")
 	lost, _ := us.issue(f, "us-1", time.Now(), time.Hour)
-	f.Add(us.revoking(f, lost))
+	f.Add(us.caFileWithRevoked(f, lost))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		a, err := ParseAuthorities(file)
 		if err != nil {
 			return
 		}
-		if again, err := ParseAuthorities(a.Encode()); err != nil || !bytes.Equal(again.Encode(), a.Encode()) {
+		if reparsed, err := ParseAuthorities(a.Encode()); err != nil || !bytes.Equal(reparsed.Encode(), a.Encode()) {
 			t.Errorf("it is not written as it was read: %v", err)
 		}
 	})

@@ -26,9 +26,9 @@ const (
 	// Overhead is how many bytes Box.Seal adds to a plaintext.
 	Overhead = headerSize + nonceSize + tagSize
 
-	// saltMessages is how many messages share a salt, and so a key. Random 96-bit nonces under one key then collide with
+	// messagesPerSalt is how many messages share a salt, and so a key. Random 96-bit nonces under one key then collide with
 	// a probability of 2^-49; a salt costs 32 random bytes and a derivation, a few microseconds.
-	saltMessages = 1 << 24
+	messagesPerSalt = 1 << 24
 
 	// maxOpeners bounds the derived keys that a Box remembers for opening. Each is about 1 KB.
 	maxOpeners = 256
@@ -69,13 +69,13 @@ type sealer struct {
 // into the derived key.
 func (k *Keyring) Box(purpose string, aad ...string) *Box {
 	info := string(joinParts(append([]string{"domicile box", purpose}, aad...)...))
-	b := &Box{roots: k.roots, info: info, limit: saltMessages}
+	b := &Box{roots: k.roots, info: info, limit: messagesPerSalt}
 	b.rederive()
 	return b
 }
 
-// current returns the keys that belong to the ring's current root keys. It takes no lock.
-func (b *Box) current() *boxKeys {
+// currentKeys returns the keys that belong to the ring's current root keys. It takes no lock.
+func (b *Box) currentKeys() *boxKeys {
 	if k := b.derived.Load(); k.from == b.roots.Load() {
 		return k
 	}
@@ -97,10 +97,10 @@ func (b *Box) rederive() *boxKeys {
 // Seal appends the sealed plaintext to dst and returns the longer slice. It allocates only if dst lacks room for
 // len(plaintext) + Overhead bytes. aad is not stored: Open must be given the same. dst and plaintext must not overlap.
 func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
-	k := b.current()
+	k := b.currentKeys()
 	s := k.sealing.Load()
 	if s.used.Add(1) > b.limit {
-		s = k.renew(s)
+		s = k.renewSealer(s)
 	}
 	dst = slices.Grow(dst, len(plaintext)+Overhead)
 	dst = append(dst, s.header[:]...)
@@ -109,13 +109,13 @@ func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 	return s.aead.Seal(dst[:len(dst)+nonceSize], nonce, plaintext, aad)
 }
 
-// SealSame is a deterministic Seal, for values that must be identical on every node: the same plaintext and aad give the same bytes
+// SealDeterministic is a deterministic Seal, for values that must be identical on every node: the same plaintext and aad give the same bytes
 // under the same active key, so an observer can tell whether two messages are equal. The salt is derived from the message, which
 // therefore has its own key and needs no nonce. It costs two derivations.
-func (b *Box) SealSame(dst, plaintext, aad []byte) []byte {
+func (b *Box) SealDeterministic(dst, plaintext, aad []byte) []byte {
 	info := joinParts("domicile salt", string(aad), string(plaintext))
-	k := b.current()
-	s := k.sealerOf(boxFormat, expand(k.keys[k.from.active], string(info), saltSize))
+	k := b.currentKeys()
+	s := k.newSealerWithSalt(boxFormat, expand(k.keys[k.from.active], string(info), saltSize))
 	var nonce [nonceSize]byte
 	return s.aead.Seal(append(append(dst, s.header[:]...), nonce[:]...), nonce[:], plaintext, aad)
 }
@@ -130,12 +130,12 @@ func (b *Box) Open(dst, sealed, aad []byte) ([]byte, error) {
 	if len(rest) < nonceSize+tagSize {
 		return nil, fmt.Errorf("%w: too short", ErrNotAuthentic)
 	}
-	k := b.current()
+	k := b.currentKeys()
 	k.mu.RLock()
-	aead, known := k.openers[head]
+	aead, cached := k.openers[head]
 	k.mu.RUnlock()
-	if !known {
-		aead, err = k.derive(id, head)
+	if !cached {
+		aead, err = k.deriveCipher(id, head)
 		if err != nil {
 			return nil, err
 		}
@@ -144,8 +144,8 @@ func (b *Box) Open(dst, sealed, aad []byte) ([]byte, error) {
 	if err != nil {
 		return nil, ErrNotAuthentic
 	}
-	if !known {
-		k.remember(head, aead)
+	if !cached {
+		k.cacheOpener(head, aead)
 	}
 	return plaintext, nil
 }
@@ -156,10 +156,10 @@ func (b *Box) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "[box]") }
 // LogValue hides the keys.
 func (b *Box) LogValue() slog.Value { return slog.StringValue("[box]") }
 
-// renew replaces an exhausted sealer. If several callers race, one wins and the others use its salt.
-func (k *boxKeys) renew(worn *sealer) *sealer {
+// renewSealer replaces an exhausted sealer. If several callers race, one wins and the others use its salt.
+func (k *boxKeys) renewSealer(exhausted *sealer) *sealer {
 	fresh := k.newSealer(boxFormat)
-	if k.sealing.CompareAndSwap(worn, fresh) {
+	if k.sealing.CompareAndSwap(exhausted, fresh) {
 		fresh.used.Add(1)
 		return fresh
 	}
@@ -171,15 +171,15 @@ func (k *boxKeys) renew(worn *sealer) *sealer {
 func (k *boxKeys) newSealer(format byte) *sealer {
 	var salt [saltSize]byte
 	_, _ = rand.Read(salt[:])
-	return k.sealerOf(format, salt[:])
+	return k.newSealerWithSalt(format, salt[:])
 }
 
-func (k *boxKeys) sealerOf(format byte, salt []byte) *sealer {
+func (k *boxKeys) newSealerWithSalt(format byte, salt []byte) *sealer {
 	s := &sealer{}
 	s.header[0] = format
 	copy(s.header[1:], k.from.active[:])
 	copy(s.header[1+len(k.from.active):], salt)
-	aead, err := k.derive(k.from.active, s.header)
+	aead, err := k.deriveCipher(k.from.active, s.header)
 	if err != nil {
 		panic(err) // the active key is always in the ring
 	}
@@ -187,8 +187,8 @@ func (k *boxKeys) sealerOf(format byte, salt []byte) *sealer {
 	return s
 }
 
-// derive makes the cipher for a header. The whole header enters the derivation, so none of it can be altered.
-func (k *boxKeys) derive(id keyID, head header) (cipher.AEAD, error) {
+// deriveCipher makes the cipher for a header. The whole header enters the derivation, so none of it can be altered.
+func (k *boxKeys) deriveCipher(id keyID, head header) (cipher.AEAD, error) {
 	key, ok := k.keys[id]
 	if !ok {
 		return nil, fmt.Errorf("%w: %s", ErrUnknownKey, id)
@@ -204,8 +204,8 @@ func (k *boxKeys) derive(id keyID, head header) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// remember caches a derived key only after its message was authenticated, so that forged salts cannot evict good keys.
-func (k *boxKeys) remember(head header, aead cipher.AEAD) {
+// cacheOpener caches a derived key only after its message was authenticated, so that forged salts cannot evict good keys.
+func (k *boxKeys) cacheOpener(head header, aead cipher.AEAD) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for old := range k.openers {

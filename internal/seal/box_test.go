@@ -27,7 +27,7 @@ func TestBox_roundTrip(t *testing.T) {
 	}
 }
 
-func TestBox_refusesOtherBoxes(t *testing.T) {
+func TestBox_rejectsDataFromOtherBoxes(t *testing.T) {
 	ring := GenerateKeyring()
 	sealed := ring.Box("log", "us", "c1").Seal(nil, []byte("x"), []byte("a"))
 	for name, box := range map[string]*Box{
@@ -50,7 +50,7 @@ func TestBox_refusesOtherBoxes(t *testing.T) {
 	}
 }
 
-func TestBox_refusesEveryAlteredByte(t *testing.T) {
+func TestBox_detectsEveryModifiedByte(t *testing.T) {
 	box := GenerateKeyring().Box("log")
 	sealed := box.Seal(nil, []byte("some log entry"), nil)
 	for i := range sealed {
@@ -60,8 +60,8 @@ func TestBox_refusesEveryAlteredByte(t *testing.T) {
 			t.Errorf("byte %d altered: opened", i)
 		}
 	}
-	if len(box.current().openers) != 0 {
-		t.Errorf("remembers %d keys of messages that were not authentic", len(box.current().openers))
+	if len(box.currentKeys().openers) != 0 {
+		t.Errorf("remembers %d keys of messages that were not authentic", len(box.currentKeys().openers))
 	}
 }
 
@@ -96,7 +96,7 @@ func TestBox_changesSalt(t *testing.T) {
 	}
 }
 
-func TestBox_boundsItsMemory(t *testing.T) {
+func TestBox_limitsKeyCache(t *testing.T) {
 	ring := GenerateKeyring()
 	box := ring.Box("cookie")
 	for range maxOpeners + 50 {
@@ -105,12 +105,12 @@ func TestBox_boundsItsMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if len(box.current().openers) != maxOpeners {
-		t.Errorf("remembers %d keys, want %d", len(box.current().openers), maxOpeners)
+	if len(box.currentKeys().openers) != maxOpeners {
+		t.Errorf("remembers %d keys, want %d", len(box.currentKeys().openers), maxOpeners)
 	}
 }
 
-func TestBox_allocatesNothing(t *testing.T) {
+func TestBox_doesNotAllocate(t *testing.T) {
 	box := GenerateKeyring().Box("log")
 	plain, aad := make([]byte, 1024), []byte("entry 1")
 	sealed := make([]byte, 0, len(plain)+Overhead)
@@ -138,7 +138,7 @@ func FuzzBoxOpen(f *testing.F) {
 		if err == nil && string(got) != "cookie" {
 			t.Fatalf("opened a forgery: %q", got)
 		}
-		if _, err := ring.Open(testPlace, sealed); err == nil {
+		if _, err := ring.Open(testScope, sealed); err == nil {
 			t.Fatal("opened a cookie as a row")
 		}
 	})
@@ -178,10 +178,10 @@ func BenchmarkBox_OpenUnknownSalt(b *testing.B) {
 
 func BenchmarkKeyring_Open(b *testing.B) {
 	ring := GenerateKeyring()
-	sealed := mustSeal(b, ring, hidden)
+	sealed := mustSeal(b, ring, testSecret)
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := ring.Open(testPlace, sealed); err != nil {
+		if _, err := ring.Open(testScope, sealed); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -190,19 +190,19 @@ func BenchmarkKeyring_Open(b *testing.B) {
 func TestBox_SealSame(t *testing.T) {
 	ring := GenerateKeyring()
 	one, other := ring.Box("token"), ring.Box("token")
-	sealed := one.SealSame(nil, []byte("ab"), []byte("c"))
+	sealed := one.SealDeterministic(nil, []byte("ab"), []byte("c"))
 	if plain, err := other.Open(nil, sealed, []byte("c")); err != nil || string(plain) != "ab" {
 		t.Errorf("opened %q, %v", plain, err)
 	}
-	if !bytes.Equal(sealed, other.SealSame(nil, []byte("ab"), []byte("c"))) {
+	if !bytes.Equal(sealed, other.SealDeterministic(nil, []byte("ab"), []byte("c"))) {
 		t.Error("two nodes seal it differently")
 	}
-	const head = 1 + 4 + 32 // the key follows from it, and the nonce is always the same
-	for name, another := range map[string][]byte{
-		"plaintext": one.SealSame(nil, []byte("ax"), []byte("c")), "aad": one.SealSame(nil, []byte("ab"), []byte("x")),
-		"border": one.SealSame(nil, []byte("b"), []byte("ca")), "purpose": ring.Box("other").SealSame(nil, []byte("ab"), []byte("c")),
+	const headerLen = 1 + 4 + 32 // the key follows from it, and the nonce is always the same
+	for name, variant := range map[string][]byte{
+		"plaintext": one.SealDeterministic(nil, []byte("ax"), []byte("c")), "aad": one.SealDeterministic(nil, []byte("ab"), []byte("x")),
+		"border": one.SealDeterministic(nil, []byte("b"), []byte("ca")), "purpose": ring.Box("other").SealDeterministic(nil, []byte("ab"), []byte("c")),
 	} {
-		if bytes.Equal(another[:head], sealed[:head]) {
+		if bytes.Equal(variant[:headerLen], sealed[:headerLen]) {
 			t.Errorf("another %s has the same salt", name)
 		}
 	}

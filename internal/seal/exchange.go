@@ -14,20 +14,20 @@ var ErrPublicKey = errors.New("not the public key of a cluster")
 // PublicKey returns the X25519 key with which other clusters encrypt for this one. It follows from the active root key.
 func (k *Keyring) PublicKey(id Identity) string {
 	roots := k.roots.Load()
-	return publicOf(exchangeKey(roots.keys[roots.active], id))
+	return encodePublicKey(deriveExchangeKey(roots.keys[roots.active], id))
 }
 
-// Shared returns the Box that this cluster shares with one other; a person who carries messages between them cannot open it. own is a
+// SharedBox returns the Box that this cluster shares with one other; a person who carries messages between them cannot open it. own is a
 // PublicKey of this cluster, which may be from before a rotation. Errors: ErrUnknownKey, ErrPublicKey.
-func (k *Keyring) Shared(id Identity, own, other string) (*Box, error) {
-	raw, malformed := base64.RawURLEncoding.Strict().DecodeString(other)
+func (k *Keyring) SharedBox(id Identity, own, other string) (*Box, error) {
+	raw, decodeErr := base64.RawURLEncoding.Strict().DecodeString(other)
 	public, err := ecdh.X25519().NewPublicKey(raw)
-	if malformed != nil || err != nil {
+	if decodeErr != nil || err != nil {
 		return nil, ErrPublicKey
 	}
 	for _, root := range k.roots.Load().keys {
-		private := exchangeKey(root, id)
-		if publicOf(private) != own {
+		private := deriveExchangeKey(root, id)
+		if encodePublicKey(private) != own {
 			continue
 		}
 		secret, err := private.ECDH(public)
@@ -39,12 +39,12 @@ func (k *Keyring) Shared(id Identity, own, other string) (*Box, error) {
 			return nil, err
 		}
 		key := [keySize]byte(extracted)
-		return newKeyring(idOf(key), map[keyID][keySize]byte{idOf(key): key}).Box("exchange", min(own, other), max(own, other)), nil
+		return newKeyring(deriveKeyID(key), map[keyID][keySize]byte{deriveKeyID(key): key}).Box("exchange", min(own, other), max(own, other)), nil
 	}
 	return nil, ErrUnknownKey
 }
 
-func exchangeKey(root [keySize]byte, id Identity) *ecdh.PrivateKey {
+func deriveExchangeKey(root [keySize]byte, id Identity) *ecdh.PrivateKey {
 	key, err := ecdh.X25519().NewPrivateKey(expand(root[:], string(joinParts("domicile exchange", id.Region, id.Cluster)), keySize))
 	if err != nil {
 		panic(err) // any 32 bytes are a key
@@ -52,6 +52,6 @@ func exchangeKey(root [keySize]byte, id Identity) *ecdh.PrivateKey {
 	return key
 }
 
-func publicOf(key *ecdh.PrivateKey) string {
+func encodePublicKey(key *ecdh.PrivateKey) string {
 	return base64.RawURLEncoding.EncodeToString(key.PublicKey().Bytes())
 }

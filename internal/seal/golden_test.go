@@ -30,19 +30,19 @@ func TestGolden(t *testing.T) {
 	if string(ring.Encode()) != goldenRing {
 		t.Error("the key ring's file changed")
 	}
-	if got, err := ring.Open(testPlace, decode(t, goldenRow)); err != nil || got.Reveal() != hidden {
+	if got, err := ring.Open(testScope, decodeBase64(t, goldenRow)); err != nil || got.Reveal() != testSecret {
 		t.Errorf("row: %v", err)
 	}
 	box := ring.Box("log", "us", "c1")
-	if got, err := box.Open(nil, decode(t, goldenMessage), []byte("entry 1")); err != nil || string(got) != hidden {
+	if got, err := box.Open(nil, decodeBase64(t, goldenMessage), []byte("entry 1")); err != nil || string(got) != testSecret {
 		t.Errorf("message: %v", err)
 	}
-	if got, err := openStream(box, bytes.NewReader(decode(t, goldenStream))); err != nil || string(got) != hidden {
+	if got, err := openStream(box, bytes.NewReader(decodeBase64(t, goldenStream))); err != nil || string(got) != testSecret {
 		t.Errorf("stream: %v", err)
 	}
 }
 
-func decode(t *testing.T, text string) []byte {
+func decodeBase64(t *testing.T, text string) []byte {
 	t.Helper()
 	raw, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {

@@ -59,7 +59,7 @@ type keyringFile struct {
 }
 
 // GenerateKeyring makes a ring of one random key.
-func GenerateKeyring() *Keyring { return withNewKey(map[keyID][keySize]byte{}) }
+func GenerateKeyring() *Keyring { return addActiveKey(map[keyID][keySize]byte{}) }
 
 // Replace gives k the keys of next. Every Box of k uses them from its next call on; a stream that has begun keeps its key.
 // The caller must make sure that nothing still needs a key that next lacks.
@@ -79,14 +79,14 @@ func (k *Keyring) Equal(other *Keyring) bool {
 
 // Rotate returns a ring with a new active key and all keys of k. Distribute the new ring with the old key still
 // active first (see Activate): a node that lacks a key cannot open what others seal with it.
-func (k *Keyring) Rotate() *Keyring { return withNewKey(maps.Clone(k.roots.Load().keys)) }
+func (k *Keyring) Rotate() *Keyring { return addActiveKey(maps.Clone(k.roots.Load().keys)) }
 
-// withNewKey adds a random key to keys, and returns a ring in which it is active.
-func withNewKey(keys map[keyID][keySize]byte) *Keyring {
+// addActiveKey adds a random key to keys, and returns a ring in which it is active.
+func addActiveKey(keys map[keyID][keySize]byte) *Keyring {
 	for {
 		var key [keySize]byte
 		_, _ = rand.Read(key[:])
-		id := idOf(key)
+		id := deriveKeyID(key)
 		if _, taken := keys[id]; taken {
 			continue
 		}
@@ -106,8 +106,8 @@ func (k *Keyring) Activate(id string) (*Keyring, error) {
 	return nil, fmt.Errorf("activate key %q: not in the ring", id)
 }
 
-// Without returns a ring that lacks the key of the given id, which must not be the active one.
-func (k *Keyring) Without(id string) (*Keyring, error) {
+// WithoutKey returns a ring that lacks the key of the given id, which must not be the active one.
+func (k *Keyring) WithoutKey(id string) (*Keyring, error) {
 	roots := k.roots.Load()
 	keys := maps.Clone(roots.keys)
 	maps.DeleteFunc(keys, func(known keyID, _ [keySize]byte) bool { return known.String() == id && known != roots.active })
@@ -151,7 +151,7 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 		if err != nil || len(key) != keySize {
 			return nil, fmt.Errorf("parse key ring: key %q is not %d bytes of base64", name, keySize)
 		}
-		id := idOf([keySize]byte(key))
+		id := deriveKeyID([keySize]byte(key))
 		if id.String() != name {
 			return nil, fmt.Errorf("parse key ring: the key under id %q belongs to id %q", name, id)
 		}
@@ -209,7 +209,9 @@ func newKeyring(active keyID, keys map[keyID][keySize]byte) *Keyring {
 	return k
 }
 
-func idOf(key [keySize]byte) keyID { return keyID(expand(key[:], "domicile key id", len(keyID{}))) }
+func deriveKeyID(key [keySize]byte) keyID {
+	return keyID(expand(key[:], "domicile key id", len(keyID{})))
+}
 
 // expand derives n bytes from a key that is already uniformly random (HKDF-Expand, RFC 5869).
 func expand(key []byte, info string, n int) []byte {

@@ -18,11 +18,11 @@ func TestKeyring_rotation(t *testing.T) {
 		t.Fatal("the active key did not change")
 	}
 	for text, sealed := range map[string]Sealed{"old": old, "new": fresh} {
-		if got, err := second.Open(testPlace, sealed); err != nil || got.Reveal() != text {
+		if got, err := second.Open(testScope, sealed); err != nil || got.Reveal() != text {
 			t.Errorf("the rotated ring opens %q as %q, %v", text, got.Reveal(), err)
 		}
 	}
-	if _, err := first.Open(testPlace, fresh); !errors.Is(err, ErrUnknownKey) || !strings.Contains(err.Error(), second.ActiveID()) {
+	if _, err := first.Open(testScope, fresh); !errors.Is(err, ErrUnknownKey) || !strings.Contains(err.Error(), second.ActiveID()) {
 		t.Errorf("the old ring opened the new secret: %v", err)
 	}
 
@@ -33,7 +33,7 @@ func TestKeyring_rotation(t *testing.T) {
 	if got := mustSeal(t, staged, "x").KeyID(); got != first.ActiveID() {
 		t.Errorf("the staged ring seals with %s", got)
 	}
-	if _, err := staged.Open(testPlace, fresh); err != nil {
+	if _, err := staged.Open(testScope, fresh); err != nil {
 		t.Errorf("the staged ring does not open with the new key: %v", err)
 	}
 	if _, err := second.Activate("00000000"); err == nil {
@@ -52,7 +52,7 @@ func TestKeyring_roundTrip(t *testing.T) {
 	if string(loaded.Encode()) != string(ring.Encode()) {
 		t.Error("the ring changed on its way through the file")
 	}
-	if _, err := loaded.Open(testPlace, mustSeal(t, ring, "x")); err != nil {
+	if _, err := loaded.Open(testScope, mustSeal(t, ring, "x")); err != nil {
 		t.Error(err)
 	}
 	writeFile(t, path, string(ring.Encode()), 0o644)
@@ -61,7 +61,7 @@ func TestKeyring_roundTrip(t *testing.T) {
 	}
 }
 
-func TestParseKeyring_strict(t *testing.T) {
+func TestParseKeyring_rejectsInvalidInput(t *testing.T) {
 	ring := GenerateKeyring()
 	good := string(ring.Encode())
 	id := ring.ActiveID()
@@ -109,11 +109,11 @@ func FuzzParseKeyring(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again, err := ParseKeyring(ring.Encode())
-		if err != nil || string(again.Encode()) != string(ring.Encode()) {
+		reparsed, err := ParseKeyring(ring.Encode())
+		if err != nil || string(reparsed.Encode()) != string(ring.Encode()) {
 			t.Fatalf("an accepted ring does not survive its own encoding: %v", err)
 		}
-		if _, err := again.Open(testPlace, mustSeal(t, ring, "x")); err != nil {
+		if _, err := reparsed.Open(testScope, mustSeal(t, ring, "x")); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -53,27 +53,27 @@ func (p *PeerCredentials) Refresh() error {
 }
 
 // Identity says who this node is. It never changes.
-func (p *PeerCredentials) Identity() Identity { return p.files().identity }
+func (p *PeerCredentials) Identity() Identity { return p.cachedFiles().identity }
 
 // NotAfter returns the time when the node's certificate expires.
-func (p *PeerCredentials) NotAfter() time.Time { return p.files().pair.Leaf.NotAfter }
+func (p *PeerCredentials) NotAfter() time.Time { return p.cachedFiles().pair.Leaf.NotAfter }
 
 // Certificate returns the certificate that the node presents: the same value for as long as no file changes. It reads no file.
-func (p *PeerCredentials) Certificate() *x509.Certificate { return p.files().pair.Leaf }
+func (p *PeerCredentials) Certificate() *x509.Certificate { return p.cachedFiles().pair.Leaf }
 
-// Distrusted returns why the CA file on disk does not trust the certificate that the node presents, or nil. Refresh refuses such a
+// CheckTrusted returns why the CA file on disk does not trust the certificate that the node presents, or nil. Refresh refuses such a
 // file, so this is how a node learns that it was revoked. A CA file that cannot be read proves nothing.
-func (p *PeerCredentials) Distrusted() error {
-	files := p.latest()
+func (p *PeerCredentials) CheckTrusted() error {
+	files := p.latestFiles()
 	authorities, err := LoadAuthorities(p.caFile)
-	if err != nil || !authorities.Identity.SamePlace(files.identity) {
+	if err != nil || !authorities.Identity.SameCluster(files.identity) {
 		authorities = files.authorities
 	}
-	return authorities.Trust(files.pair.Leaf)
+	return authorities.CheckTrusted(files.pair.Leaf)
 }
 
 // Authorities returns what the CA file says now: the same value for as long as no file changes. It must not be changed.
-func (p *PeerCredentials) Authorities() *Authorities { return p.latest().authorities }
+func (p *PeerCredentials) Authorities() *Authorities { return p.latestFiles().authorities }
 
 // ServerConfig returns a new configuration for accepting peers: TLS 1.3, both sides with certificates of this region and
 // cluster. The caller may set NextProtos.
@@ -81,11 +81,11 @@ func (p *PeerCredentials) ServerConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return &p.latest().pair, nil
+			return &p.latestFiles().pair, nil
 		},
 		ClientAuth: tls.RequireAnyClientCert, // VerifyConnection does the checking, with better error messages
 		VerifyConnection: func(cs tls.ConnectionState) error {
-			_, err := p.latest().verify(cs, x509.ExtKeyUsageClientAuth)
+			_, err := p.latestFiles().verify(cs, x509.ExtKeyUsageClientAuth)
 			return err
 		},
 		SessionTicketsDisabled: true, // every connection is checked against the current files
@@ -99,12 +99,12 @@ func (p *PeerCredentials) ClientConfig(node string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return &p.latest().pair, nil
+			return &p.latestFiles().pair, nil
 		},
 		// This turns off only the standard check, which knows host names but no regions. VerifyConnection replaces it.
 		InsecureSkipVerify: true, //nolint:gosec // see VerifyConnection
 		VerifyConnection: func(cs tls.ConnectionState) error {
-			peer, err := p.latest().verify(cs, x509.ExtKeyUsageServerAuth)
+			peer, err := p.latestFiles().verify(cs, x509.ExtKeyUsageServerAuth)
 			if err != nil {
 				return err
 			}
@@ -132,22 +132,22 @@ func (p *PeerCredentials) Format(f fmt.State, _ rune) {
 // LogValue hides the private key.
 func (p *PeerCredentials) LogValue() slog.Value { return slog.StringValue("[peer credentials]") }
 
-func (p *PeerCredentials) files() *peerFiles {
+func (p *PeerCredentials) cachedFiles() *peerFiles {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.current
 }
 
-// latest reads the files again. A handshake costs far more than three small reads; comparing contents instead of times
+// latestFiles reads the files again. A handshake costs far more than three small reads; comparing contents instead of times
 // misses no change.
-func (p *PeerCredentials) latest() *peerFiles {
+func (p *PeerCredentials) latestFiles() *peerFiles {
 	files, _ := p.refresh() // on failure the old ones stay in use; Refresh reports it
 	return files
 }
 
 func (p *PeerCredentials) refresh() (*peerFiles, error) {
-	old := p.files()
-	fresh, err := p.read(old)
+	old := p.cachedFiles()
+	fresh, err := p.readFiles(old)
 	if err != nil {
 		return old, fmt.Errorf("load peer credentials: %w", err)
 	}
@@ -160,8 +160,8 @@ func (p *PeerCredentials) refresh() (*peerFiles, error) {
 	return fresh, nil
 }
 
-// read returns the files' present content, or old if that is still the same.
-func (p *PeerCredentials) read(old *peerFiles) (*peerFiles, error) {
+// readFiles returns the files' present content, or old if that is still the same.
+func (p *PeerCredentials) readFiles(old *peerFiles) (*peerFiles, error) {
 	certPEM, err := textfile.Read(p.certFile)
 	if err != nil {
 		return nil, err
@@ -202,8 +202,8 @@ func newPeerFiles(certPEM, keyPEM, caPEM []byte) (*peerFiles, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !authorities.Identity.SamePlace(identity) {
-		return nil, fmt.Errorf("authorities: %w", foreignError(authorities.Identity, identity))
+	if !authorities.Identity.SameCluster(identity) {
+		return nil, fmt.Errorf("authorities: %w", newWrongClusterError(authorities.Identity, identity))
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		if _, err := authorities.verify(pair.Leaf, usage, time.Now()); err != nil {
@@ -221,7 +221,7 @@ func (f *peerFiles) verify(cs tls.ConnectionState, usage x509.ExtKeyUsage) (Iden
 	return f.authorities.verify(cs.PeerCertificates[0], usage, time.Now())
 }
 
-func foreignError(presented, own Identity) error {
+func newWrongClusterError(presented, own Identity) error {
 	return fmt.Errorf("the certificate presented is of region %q, cluster %q; this node belongs to region %q, cluster %q",
 		presented.Region, presented.Cluster, own.Region, own.Cluster)
 }

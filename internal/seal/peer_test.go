@@ -38,8 +38,8 @@ func loadPeer(dir string) (*PeerCredentials, error) {
 	return PeerTLS(filepath.Join(dir, "cert"), filepath.Join(dir, "key"), filepath.Join(dir, "ca"))
 }
 
-// meet lets client call server over loopback and exchange a byte both ways. It returns what each side says.
-func meet(t *testing.T, server, client *tls.Config) (serverState, clientState tls.ConnectionState, serverErr, clientErr error) {
+// handshake lets client call server over loopback and exchange a byte both ways. It returns what each side says.
+func handshake(t *testing.T, server, client *tls.Config) (serverState, clientState tls.ConnectionState, serverErr, clientErr error) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -91,7 +91,7 @@ func TestPeerTLS_sameRegion(t *testing.T) {
 	a, b := newPeer(t, t.TempDir(), us, "n1"), newPeer(t, t.TempDir(), us, "n2")
 	server, client := a.ServerConfig(), b.ClientConfig("n1")
 	server.NextProtos, client.NextProtos = []string{"raft", "link"}, []string{"link"}
-	serverState, clientState, serverErr, clientErr := meet(t, server, client)
+	serverState, clientState, serverErr, clientErr := handshake(t, server, client)
 	if serverErr != nil || clientErr != nil {
 		t.Fatal(serverErr, clientErr)
 	}
@@ -108,7 +108,7 @@ func TestPeerTLS_sameRegion(t *testing.T) {
 	}
 }
 
-func TestPeerTLS_refusesOutsiders(t *testing.T) {
+func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
 	us, eu, otherUS := newRegion(t, "us"), newRegion(t, "eu"), newRegion(t, "us")
 	server := newPeer(t, t.TempDir(), us, "n1")
 	tests := map[string]struct {
@@ -124,19 +124,19 @@ func TestPeerTLS_refusesOutsiders(t *testing.T) {
 			own := `this node belongs to region "us", cluster "` + us.identity(t).Cluster
 
 			// The outsider calls us, and does not care who we are.
-			careless := outsider.ClientConfig("")
-			careless.VerifyConnection = nil
-			_, _, serverErr, clientErr := meet(t, server.ServerConfig(), careless)
-			assertRefused(t, serverErr, tt.want, own)
+			insecureClient := outsider.ClientConfig("")
+			insecureClient.VerifyConnection = nil
+			_, _, serverErr, clientErr := handshake(t, server.ServerConfig(), insecureClient)
+			assertErrorContains(t, serverErr, tt.want, own)
 			if clientErr == nil {
 				t.Error("the outsider was let in")
 			}
 
 			// We call the outsider, who does not care either.
-			anyone := outsider.ServerConfig()
-			anyone.VerifyConnection = nil
-			_, _, serverErr, clientErr = meet(t, anyone, server.ClientConfig(""))
-			assertRefused(t, clientErr, tt.want, own)
+			insecureServer := outsider.ServerConfig()
+			insecureServer.VerifyConnection = nil
+			_, _, serverErr, clientErr = handshake(t, insecureServer, server.ClientConfig(""))
+			assertErrorContains(t, clientErr, tt.want, own)
 			if serverErr == nil {
 				t.Error("the outsider was called")
 			}
@@ -145,7 +145,7 @@ func TestPeerTLS_refusesOutsiders(t *testing.T) {
 }
 
 // An outsider can write any identity into a certificate; only the region's authority can sign it.
-func TestPeerTLS_refusesForgedIdentity(t *testing.T) {
+func TestPeerTLS_rejectsForgedIdentity(t *testing.T) {
 	us := newRegion(t, "us")
 	server := newPeer(t, t.TempDir(), us, "n1")
 	cert, key, err := newAuthority(us.identity(t), time.Now())
@@ -153,34 +153,34 @@ func TestPeerTLS_refusesForgedIdentity(t *testing.T) {
 		t.Fatal(err)
 	}
 	forger := newPeer(t, t.TempDir(), region{cert, key}, "n2")
-	careless := forger.ClientConfig("")
-	careless.VerifyConnection = nil
-	_, _, serverErr, _ := meet(t, server.ServerConfig(), careless)
-	assertRefused(t, serverErr, "unknown authority")
+	insecureClient := forger.ClientConfig("")
+	insecureClient.VerifyConnection = nil
+	_, _, serverErr, _ := handshake(t, server.ServerConfig(), insecureClient)
+	assertErrorContains(t, serverErr, "unknown authority")
 
-	anyone := forger.ServerConfig()
-	anyone.VerifyConnection = nil
-	_, _, _, clientErr := meet(t, anyone, server.ClientConfig(""))
-	assertRefused(t, clientErr, "unknown authority")
+	insecureServer := forger.ServerConfig()
+	insecureServer.VerifyConnection = nil
+	_, _, _, clientErr := handshake(t, insecureServer, server.ClientConfig(""))
+	assertErrorContains(t, clientErr, "unknown authority")
 }
 
-func TestPeerTLS_refusesOtherNode(t *testing.T) {
+func TestPeerTLS_rejectsUnexpectedNode(t *testing.T) {
 	us := newRegion(t, "us")
 	a, b := newPeer(t, t.TempDir(), us, "n1"), newPeer(t, t.TempDir(), us, "n2")
-	_, _, _, err := meet(t, a.ServerConfig(), b.ClientConfig("n3"))
-	assertRefused(t, err, `called node "n3", but node "n1" answered`)
+	_, _, _, err := handshake(t, a.ServerConfig(), b.ClientConfig("n3"))
+	assertErrorContains(t, err, `called node "n3", but node "n1" answered`)
 }
 
-func TestPeerTLS_refusesNoCertificate(t *testing.T) {
+func TestPeerTLS_requiresClientCertificate(t *testing.T) {
 	server := newPeer(t, t.TempDir(), newRegion(t, "us"), "n1")
-	nobody := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // plays an outsider
-	_, _, serverErr, clientErr := meet(t, server.ServerConfig(), nobody)
+	anonymous := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // plays an outsider
+	_, _, serverErr, clientErr := handshake(t, server.ServerConfig(), anonymous)
 	if serverErr == nil || clientErr == nil {
 		t.Errorf("let in a caller without certificate: %v, %v", serverErr, clientErr)
 	}
 }
 
-func TestPeerTLS_refusesExpired(t *testing.T) {
+func TestPeerTLS_rejectsExpiredCertificate(t *testing.T) {
 	us := newRegion(t, "us")
 	server := newPeer(t, t.TempDir(), us, "n1")
 	client := newPeer(t, t.TempDir(), us, "n2").ClientConfig("")
@@ -190,16 +190,16 @@ func TestPeerTLS_refusesExpired(t *testing.T) {
 		t.Fatal(err)
 	}
 	client.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
-	_, _, serverErr, _ := meet(t, server.ServerConfig(), client)
-	assertRefused(t, serverErr, "expired", "n2")
+	_, _, serverErr, _ := handshake(t, server.ServerConfig(), client)
+	assertErrorContains(t, serverErr, "expired", "n2")
 }
 
-func TestPeerTLS_badFiles(t *testing.T) {
+func TestPeerTLS_rejectsInvalidFiles(t *testing.T) {
 	us, eu := newRegion(t, "us"), newRegion(t, "eu")
 	cert, key := us.issue(t, "n1", time.Now(), time.Hour)
 	_, otherKey := us.issue(t, "n1", time.Now(), time.Hour)
 	old, oldKey := us.issue(t, "n1", time.Now().Add(-2*time.Hour), time.Hour)
-	twin, _, err := newAuthority(us.identity(t), time.Now())
+	otherCA, _, err := newAuthority(us.identity(t), time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,7 +211,7 @@ func TestPeerTLS_badFiles(t *testing.T) {
 	}{
 		"authority of another region": {cert, key, eu.cert, `region "eu"`},
 		"a foreign authority beside":  {cert, key, join(us.cert, eu.cert), `region "eu"`},
-		"not signed by the authority": {cert, key, twin, "unknown authority"},
+		"not signed by the authority": {cert, key, otherCA, "unknown authority"},
 		"key of another certificate":  {cert, otherKey, us.cert, "private key"},
 		"expired":                     {old, oldKey, us.cert, "expired"},
 		"a node as authority":         {cert, key, cert, "not an authority"},
@@ -224,7 +224,7 @@ func TestPeerTLS_badFiles(t *testing.T) {
 			dir := t.TempDir()
 			writePeer(t, dir, tt.cert, tt.key, tt.ca)
 			_, err := loadPeer(dir)
-			assertRefused(t, err, tt.want)
+			assertErrorContains(t, err, tt.want)
 		})
 	}
 	t.Run("key open to every user", func(t *testing.T) {
@@ -232,12 +232,12 @@ func TestPeerTLS_badFiles(t *testing.T) {
 		writePeer(t, dir, cert, key, us.cert)
 		writeFile(t, filepath.Join(dir, "key"), key.Reveal(), 0o644)
 		_, err := loadPeer(dir)
-		assertRefused(t, err, "open to every user", dir)
+		assertErrorContains(t, err, "open to every user", dir)
 	})
 	t.Run("no files", func(t *testing.T) {
 		dir := t.TempDir()
 		_, err := loadPeer(dir)
-		assertRefused(t, err, dir)
+		assertErrorContains(t, err, dir)
 	})
 }
 
@@ -247,7 +247,7 @@ func TestPeerTLS_reload(t *testing.T) {
 	server := newPeer(t, dir, us, "n1")
 	client := newPeer(t, t.TempDir(), us, "n2")
 	config := server.ServerConfig() // made before the files change
-	_, state, serverErr, clientErr := meet(t, config, client.ClientConfig("n1"))
+	_, state, serverErr, clientErr := handshake(t, config, client.ClientConfig("n1"))
 	if serverErr != nil || clientErr != nil {
 		t.Fatal(serverErr, clientErr)
 	}
@@ -255,7 +255,7 @@ func TestPeerTLS_reload(t *testing.T) {
 
 	cert, key := us.issue(t, "n1", time.Now(), 2*time.Hour)
 	writePeer(t, dir, cert, key, us.cert)
-	_, state, serverErr, clientErr = meet(t, config, client.ClientConfig("n1"))
+	_, state, serverErr, clientErr = handshake(t, config, client.ClientConfig("n1"))
 	if serverErr != nil || clientErr != nil {
 		t.Fatal(serverErr, clientErr)
 	}
@@ -271,10 +271,10 @@ func TestPeerTLS_reload(t *testing.T) {
 		"PEM":         {"", key.Reveal()},
 	} {
 		writePeer(t, dir, []byte(content[0]), NewSecret(content[1]), us.cert)
-		if _, _, serverErr, clientErr = meet(t, config, client.ClientConfig("n1")); serverErr != nil || clientErr != nil {
+		if _, _, serverErr, clientErr = handshake(t, config, client.ClientConfig("n1")); serverErr != nil || clientErr != nil {
 			t.Error(serverErr, clientErr)
 		}
-		assertRefused(t, server.Refresh(), want)
+		assertErrorContains(t, server.Refresh(), want)
 	}
 	writePeer(t, dir, cert, key, us.cert)
 	if err := server.Refresh(); err != nil {
@@ -306,25 +306,25 @@ func TestPeerTLS_authorityRotation(t *testing.T) {
 	for i, step := range steps {
 		cert, key := step.signer.issue(t, step.node, time.Now(), time.Hour)
 		writePeer(t, step.dir, cert, key, step.ca)
-		if _, _, serverErr, clientErr := meet(t, server, client); serverErr != nil || clientErr != nil {
+		if _, _, serverErr, clientErr := handshake(t, server, client); serverErr != nil || clientErr != nil {
 			t.Fatalf("step %d: %v, %v", i, serverErr, clientErr)
 		}
 	}
 	stale := newPeer(t, t.TempDir(), old, "n3").ClientConfig("")
 	stale.VerifyConnection = nil
-	_, _, serverErr, _ := meet(t, server, stale)
-	assertRefused(t, serverErr, "unknown authority")
+	_, _, serverErr, _ := handshake(t, server, stale)
+	assertErrorContains(t, serverErr, "unknown authority")
 }
 
-func assertRefused(t *testing.T, err error, words ...string) {
+func assertErrorContains(t *testing.T, err error, substrings ...string) {
 	t.Helper()
 	if err == nil {
 		t.Error("not refused")
 		return
 	}
-	for _, word := range words {
-		if !strings.Contains(err.Error(), word) {
-			t.Errorf("refused with %q, want %q in it", err, word)
+	for _, want := range substrings {
+		if !strings.Contains(err.Error(), want) {
+			t.Errorf("refused with %q, want %q in it", err, want)
 		}
 	}
 }

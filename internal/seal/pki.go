@@ -32,8 +32,8 @@ type Identity struct{ Region, Cluster, Node string }
 // String returns the URI form.
 func (i Identity) String() string { return i.uri().String() }
 
-// SamePlace reports whether two identities belong to the same region and cluster.
-func (i Identity) SamePlace(other Identity) bool {
+// SameCluster reports whether two identities belong to the same region and cluster.
+func (i Identity) SameCluster(other Identity) bool {
 	return i.Region == other.Region && i.Cluster == other.Cluster
 }
 
@@ -67,7 +67,7 @@ func IssueNode(caCertPEM []byte, caKeyPEM Secret, node string, hosts []string, n
 	if err != nil {
 		return nil, Secret{}, fmt.Errorf("issue node certificate: %w", err)
 	}
-	if !validName(node) {
+	if !isValidName(node) {
 		return nil, Secret{}, fmt.Errorf("issue node certificate: %q is not a node name", node)
 	}
 	identity.Node = node
@@ -95,7 +95,7 @@ func IssueNode(caCertPEM []byte, caKeyPEM Secret, node string, hosts []string, n
 		template.DNSNames = append(template.DNSNames, host)
 	}
 	key := newECKey()
-	certPEM, err = sign(template, authority.Leaf, key, authority.PrivateKey)
+	certPEM, err = signCertificate(template, authority.Leaf, key, authority.PrivateKey)
 	if err != nil {
 		return nil, Secret{}, fmt.Errorf("issue node certificate: %w", err)
 	}
@@ -105,7 +105,7 @@ func IssueNode(caCertPEM []byte, caKeyPEM Secret, node string, hosts []string, n
 
 // CertificateIdentity reads a node's identity out of its certificate. It does not check who signed it.
 func CertificateIdentity(cert *x509.Certificate) (Identity, error) {
-	identity, err := identityOf(cert)
+	identity, err := parseIdentity(cert)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -117,7 +117,7 @@ func CertificateIdentity(cert *x509.Certificate) (Identity, error) {
 
 // AuthorityIdentity reads region and cluster out of an authority's certificate; Node is "".
 func AuthorityIdentity(cert *x509.Certificate) (Identity, error) {
-	identity, err := identityOf(cert)
+	identity, err := parseIdentity(cert)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -128,7 +128,7 @@ func AuthorityIdentity(cert *x509.Certificate) (Identity, error) {
 }
 
 func newAuthority(identity Identity, now time.Time) (certPEM []byte, keyPEM Secret, err error) {
-	if !validLabel(identity.Region) {
+	if !isValidLabel(identity.Region) {
 		return nil, Secret{}, fmt.Errorf("new authority: %q is not a region name", identity.Region)
 	}
 	template := &x509.Certificate{
@@ -142,7 +142,7 @@ func newAuthority(identity Identity, now time.Time) (certPEM []byte, keyPEM Secr
 		MaxPathLenZero:        true, // signs nodes, not further authorities
 	}
 	key := newECKey()
-	certPEM, err = sign(template, template, key, key)
+	certPEM, err = signCertificate(template, template, key, key)
 	if err != nil {
 		return nil, Secret{}, fmt.Errorf("new authority: %w", err)
 	}
@@ -150,7 +150,7 @@ func newAuthority(identity Identity, now time.Time) (certPEM []byte, keyPEM Secr
 	return certPEM, keyPEM, err
 }
 
-func sign(template, parent *x509.Certificate, key *ecdsa.PrivateKey, signer any) ([]byte, error) {
+func signCertificate(template, parent *x509.Certificate, key *ecdsa.PrivateKey, signer any) ([]byte, error) {
 	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer)
 	if err != nil {
 		return nil, err
@@ -166,8 +166,8 @@ func (i Identity) uri() *url.URL {
 	return &url.URL{Scheme: identityScheme, Host: i.Cluster, Path: path}
 }
 
-// identityOf reads the one URI of ours. It must be exactly what uri writes: no port, query, escape or second reading.
-func identityOf(cert *x509.Certificate) (Identity, error) {
+// parseIdentity reads the one URI of ours. It must be exactly what uri writes: no port, query, escape or second reading.
+func parseIdentity(cert *x509.Certificate) (Identity, error) {
 	if len(cert.URIs) != 1 || cert.URIs[0].Scheme != identityScheme {
 		return Identity{}, errors.New("the certificate carries no domicile identity")
 	}
@@ -177,20 +177,20 @@ func identityOf(cert *x509.Certificate) (Identity, error) {
 	switch {
 	case len(parts) == 3 && parts[2] == "ca":
 		identity.Region = parts[1]
-	case len(parts) == 4 && parts[2] == "node" && validName(parts[3]):
+	case len(parts) == 4 && parts[2] == "node" && isValidName(parts[3]):
 		identity.Region, identity.Node = parts[1], parts[3]
 	}
-	if !validLabel(identity.Region) || !validLabel(identity.Cluster) || identity.String() != uri.String() {
+	if !isValidLabel(identity.Region) || !isValidLabel(identity.Cluster) || identity.String() != uri.String() {
 		return Identity{}, fmt.Errorf("the certificate's identity %q is not understood", uri)
 	}
 	return identity, nil
 }
 
-// validLabel accepts 1 to 63 lower-case letters, digits and hyphens, no hyphen in front.
-func validLabel(s string) bool { return validName(s) && !strings.Contains(s, ".") }
+// isValidLabel accepts 1 to 63 lower-case letters, digits and hyphens, no hyphen in front.
+func isValidLabel(s string) bool { return isValidName(s) && !strings.Contains(s, ".") }
 
-// validName accepts 1 to 63 lower-case letters, digits, hyphens and dots, letter or digit in front.
-func validName(s string) bool {
+// isValidName accepts 1 to 63 lower-case letters, digits, hyphens and dots, letter or digit in front.
+func isValidName(s string) bool {
 	if s == "" || len(s) > 63 || s[0] == '-' || s[0] == '.' {
 		return false
 	}

@@ -37,14 +37,14 @@ func (r region) issue(t testing.TB, node string, now time.Time, validity time.Du
 
 func (r region) identity(t testing.TB) Identity {
 	t.Helper()
-	identity, err := AuthorityIdentity(parseOne(t, r.cert))
+	identity, err := AuthorityIdentity(mustParseCertificate(t, r.cert))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return identity
 }
 
-func parseOne(t testing.TB, certPEM []byte) *x509.Certificate {
+func mustParseCertificate(t testing.TB, certPEM []byte) *x509.Certificate {
 	t.Helper()
 	block, _ := pem.Decode(certPEM)
 	certificate, err := x509.ParseCertificate(block.Bytes)
@@ -62,13 +62,13 @@ func TestIssueNode(t *testing.T) {
 	}
 	now := time.Now()
 	certPEM, keyPEM := us.issue(t, "node-1.us", now, time.Hour)
-	cert := parseOne(t, certPEM)
+	cert := mustParseCertificate(t, certPEM)
 	identity, err := CertificateIdentity(cert)
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := Identity{Region: "us", Cluster: authority.Cluster, Node: "node-1.us"}
-	if identity != want || !identity.SamePlace(authority) {
+	if identity != want || !identity.SameCluster(authority) {
 		t.Errorf("got %+v, want %+v", identity, want)
 	}
 	if got := cert.URIs[0].String(); got != "domicile://"+want.Cluster+"/us/node/node-1.us" {
@@ -83,7 +83,7 @@ func TestIssueNode(t *testing.T) {
 		}
 	}
 	pool := x509.NewCertPool()
-	pool.AddCert(parseOne(t, us.cert))
+	pool.AddCert(mustParseCertificate(t, us.cert))
 	if _, err := cert.Verify(x509.VerifyOptions{Roots: pool}); err != nil {
 		t.Error(err)
 	}
@@ -93,12 +93,12 @@ func TestIssueNode(t *testing.T) {
 	if _, err := AuthorityIdentity(cert); err == nil {
 		t.Error("took a node for an authority")
 	}
-	if _, err := CertificateIdentity(parseOne(t, us.cert)); err == nil {
+	if _, err := CertificateIdentity(mustParseCertificate(t, us.cert)); err == nil {
 		t.Error("took an authority for a node")
 	}
 }
 
-func TestIssueNode_refuses(t *testing.T) {
+func TestIssueNode_rejectsInvalidInput(t *testing.T) {
 	us, eu := newRegion(t, "us"), newRegion(t, "eu")
 	now := time.Now()
 	nodeCert, nodeKey := us.issue(t, "n1", now, time.Hour)
@@ -137,10 +137,10 @@ func TestIssueNode_refuses(t *testing.T) {
 	}
 }
 
-func TestIssueNode_notLongerThanAuthority(t *testing.T) {
+func TestIssueNode_doesNotOutliveCA(t *testing.T) {
 	us := newRegion(t, "us")
 	certPEM, _ := us.issue(t, "n1", time.Now(), 20*authorityValidity)
-	if got, limit := parseOne(t, certPEM).NotAfter, parseOne(t, us.cert).NotAfter; !got.Equal(limit) {
+	if got, limit := mustParseCertificate(t, certPEM).NotAfter, mustParseCertificate(t, us.cert).NotAfter; !got.Equal(limit) {
 		t.Errorf("valid until %s, the authority until %s", got, limit)
 	}
 }
@@ -161,7 +161,7 @@ func TestRenewAuthority(t *testing.T) {
 	}
 }
 
-func TestCertificateIdentity_strict(t *testing.T) {
+func TestCertificateIdentity_rejectsMalformedURIs(t *testing.T) {
 	const cluster = "0f8fad5b-d9cb-469f-a165-70867728950e"
 	tests := map[string]bool{
 		"domicile://" + cluster + "/us/node/n1":             true,
@@ -214,7 +214,7 @@ func TestSigningKey(t *testing.T) {
 	if _, err := NewSigningKey("none"); err == nil {
 		t.Error("made a key for none")
 	}
-	var bad = []string{"", hidden, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n"}
+	var bad = []string{"", testSecret, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n"}
 	for _, text := range bad {
 		if _, err := ParseSigningKey(NewSecret(text)); err == nil || errors.Unwrap(err) != nil {
 			t.Errorf("got %v", err)
@@ -222,8 +222,8 @@ func TestSigningKey(t *testing.T) {
 	}
 }
 
-// TestCertify: the certificate is the key's own, for signatures and nothing else.
-func TestCertify(t *testing.T) {
+// TestSelfSignedCertificate: the certificate is the key's own, for signatures and nothing else.
+func TestSelfSignedCertificate(t *testing.T) {
 	private, err := NewSigningKey("PS256")
 	if err != nil {
 		t.Fatal(err)
@@ -233,7 +233,7 @@ func TestCertify(t *testing.T) {
 		t.Fatal(err)
 	}
 	from := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	der, err := Certify(key, "Domicile eu", from, from.Add(time.Hour))
+	der, err := SelfSignedCertificate(key, "Domicile eu", from, from.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

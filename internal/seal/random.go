@@ -16,16 +16,16 @@ import (
 func NewID() string {
 	var id [16]byte
 	_, _ = rand.Read(id[:])
-	return uuid(id, 4)
+	return formatUUID(id, 4)
 }
 
-// IDOf returns the UUID, version 8, that the same words always make.
-func IDOf(words ...string) string {
-	sum := sha256.Sum256([]byte(strings.Join(words, "\n")))
-	return uuid([16]byte(sum[:16]), 8)
+// DeriveID returns the UUID, version 8, that the same words always make.
+func DeriveID(parts ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(parts, "\n")))
+	return formatUUID([16]byte(sum[:16]), 8)
 }
 
-func uuid(id [16]byte, version byte) string {
+func formatUUID(id [16]byte, version byte) string {
 	id[6] = id[6]&0x0f | version<<4
 	id[8] = id[8]&0x3f | 0x80
 
@@ -59,9 +59,9 @@ func RandomText(n int) string {
 	}
 }
 
-// RandomWord returns n random bytes as lower-case base32 without padding, for texts that people copy and letter case may
+// RandomBase32 returns n random bytes as lower-case base32 without padding, for texts that people copy and letter case may
 // not survive: a DNS record.
-func RandomWord(n int) string {
+func RandomBase32(n int) string {
 	raw := make([]byte, n)
 	_, _ = rand.Read(raw)
 	return strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(raw))

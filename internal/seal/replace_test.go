@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-func TestReplace_everyDerivedKeyFollows(t *testing.T) {
+func TestReplace_updatesAllDerivedKeys(t *testing.T) {
 	ring := GenerateKeyring()
 	box, clone, first := ring.Box("cookie"), ring.Clone(), ring.ActiveID()
-	id, place := Identity{Region: "eu", Cluster: "c"}, Place{Region: "eu", Cluster: "c", Row: "r", Field: "f"}
+	id, scope := Identity{Region: "eu", Cluster: "c"}, Scope{Region: "eu", Cluster: "c", Row: "r", Field: "f"}
 	old, public := box.Seal(nil, []byte("old"), nil), ring.PublicKey(id)
 
 	next := ring.Rotate()
@@ -20,13 +20,13 @@ func TestReplace_everyDerivedKeyFollows(t *testing.T) {
 	if _, err := box.NewWriter(&stream, nil); err != nil {
 		t.Fatal(err)
 	}
-	row, err := ring.Seal(place, NewSecret("secret"))
+	row, err := ring.Seal(scope, NewSecret("secret"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, got := range map[string]string{
 		"Seal":         Sealed(box.Seal(nil, nil, nil)).KeyID(),
-		"SealSame":     Sealed(box.SealSame(nil, nil, nil)).KeyID(),
+		"SealSame":     Sealed(box.SealDeterministic(nil, nil, nil)).KeyID(),
 		"NewWriter":    StreamKeyID(&stream),
 		"Keyring.Seal": row.KeyID(),
 	} {
@@ -45,7 +45,7 @@ func TestReplace_everyDerivedKeyFollows(t *testing.T) {
 	if _, err := box.Open(nil, old, nil); err != nil {
 		t.Errorf("open with the older key: %v", err)
 	}
-	without, err := ring.Without(first)
+	without, err := ring.WithoutKey(first)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,9 +63,9 @@ func TestReplace_whileSealing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var users sync.WaitGroup
+	var wg sync.WaitGroup
 	for range 4 {
-		users.Go(func() {
+		wg.Go(func() {
 			for range 2000 {
 				if _, err := box.Open(nil, box.Seal(nil, []byte("entry"), nil), nil); err != nil {
 					t.Error(err)
@@ -78,7 +78,7 @@ func TestReplace_whileSealing(t *testing.T) {
 		ring.Replace(ring.Rotate())
 		_, _ = w.Write(make([]byte, chunkSize/8))
 	}
-	users.Wait()
+	wg.Wait()
 	if got := Sealed(box.Seal(nil, nil, nil)).KeyID(); got != ring.ActiveID() {
 		t.Errorf("the box ended with key %s, want %s", got, ring.ActiveID())
 	}

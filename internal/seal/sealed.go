@@ -9,32 +9,32 @@ import (
 	"log/slog"
 )
 
-// Place says where a secret lives. A sealed secret opens only at the place it was sealed for, so a ciphertext that is
+// Scope says where a secret lives. A sealed secret opens only at the place it was sealed for, so a ciphertext that is
 // copied into another row, organization or region is worthless there. Organization is empty for what belongs to the
 // platform itself; all other parts are required.
-type Place struct{ Region, Cluster, Organization, Row, Field string }
+type Scope struct{ Region, Cluster, Organization, Row, Field string }
 
 // Sealed is an encrypted Secret, safe to store and replicate: version, key id, salt, nonce, ciphertext, tag.
 type Sealed []byte
 
 // Seal encrypts a secret for one place with the active key.
-func (k *Keyring) Seal(p Place, s Secret) (Sealed, error) {
-	if err := p.check(); err != nil {
+func (k *Keyring) Seal(scope Scope, s Secret) (Sealed, error) {
+	if err := scope.validate(); err != nil {
 		return nil, fmt.Errorf("seal: %w", err)
 	}
-	return k.rows.Seal(nil, []byte(s.Reveal()), p.bytes()), nil
+	return k.rows.Seal(nil, []byte(s.Reveal()), scope.associatedData()), nil
 }
 
 // Open decrypts what Seal made for the same place. Errors: ErrUnknownKey, ErrNotAuthentic.
-func (k *Keyring) Open(p Place, s Sealed) (Secret, error) {
-	if err := p.check(); err != nil {
+func (k *Keyring) Open(scope Scope, s Sealed) (Secret, error) {
+	if err := scope.validate(); err != nil {
 		return Secret{}, fmt.Errorf("open: %w", err)
 	}
-	text, err := k.rows.Open(nil, s, p.bytes())
+	plaintext, err := k.rows.Open(nil, s, scope.associatedData())
 	if err != nil {
-		return Secret{}, fmt.Errorf("open %s of row %s: %w", p.Field, p.Row, err)
+		return Secret{}, fmt.Errorf("open %s of row %s: %w", scope.Field, scope.Row, err)
 	}
-	return NewSecret(string(text)), nil
+	return NewSecret(string(plaintext)), nil
 }
 
 // KeyID returns the id of the key that sealed s, or "" if s is not in our format. It finds the secrets that still need an old key.
@@ -64,16 +64,16 @@ func (s Sealed) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 // MarshalJSON writes "[sealed N bytes]" as a JSON string: sealed secrets are in no answer.
 func (s Sealed) MarshalJSON() ([]byte, error) { return json.Marshal(s.String()) }
 
-func (p Place) check() error {
-	if p.Region == "" || p.Cluster == "" || p.Row == "" || p.Field == "" {
+func (s Scope) validate() error {
+	if s.Region == "" || s.Cluster == "" || s.Row == "" || s.Field == "" {
 		return errors.New("the place lacks a region, cluster, row or field")
 	}
 	return nil
 }
 
-// bytes is the place as associated data.
-func (p Place) bytes() []byte {
-	return joinParts("domicile place", p.Region, p.Cluster, p.Organization, p.Row, p.Field)
+// associatedData is the place as associated data.
+func (s Scope) associatedData() []byte {
+	return joinParts("domicile place", s.Region, s.Cluster, s.Organization, s.Row, s.Field)
 }
 
 // joinParts writes each part after its length, so that no two lists of parts give the same bytes.

@@ -10,87 +10,87 @@ import (
 	"testing"
 )
 
-var testPlace = Place{Region: "us", Cluster: "c1", Organization: "o1", Row: "r1", Field: "client_secret"}
+var testScope = Scope{Region: "us", Cluster: "c1", Organization: "o1", Row: "r1", Field: "client_secret"}
 
-func TestSeal_opensOnlyAtItsPlace(t *testing.T) {
+func TestSeal_bindsSecretToScope(t *testing.T) {
 	ring := GenerateKeyring()
-	sealed := mustSeal(t, ring, hidden)
-	if got, err := ring.Open(testPlace, sealed); err != nil || got.Reveal() != hidden {
+	sealed := mustSeal(t, ring, testSecret)
+	if got, err := ring.Open(testScope, sealed); err != nil || got.Reveal() != testSecret {
 		t.Fatalf("got %q, %v", got.Reveal(), err)
 	}
 
-	moves := map[string]func(p *Place){
-		"region":       func(p *Place) { p.Region = "eu" },
-		"cluster":      func(p *Place) { p.Cluster = "c2" },
-		"organization": func(p *Place) { p.Organization = "o2" },
-		"platform":     func(p *Place) { p.Organization = "" },
-		"row":          func(p *Place) { p.Row = "r2" },
-		"field":        func(p *Place) { p.Field = "token" },
+	changes := map[string]func(p *Scope){
+		"region":       func(p *Scope) { p.Region = "eu" },
+		"cluster":      func(p *Scope) { p.Cluster = "c2" },
+		"organization": func(p *Scope) { p.Organization = "o2" },
+		"platform":     func(p *Scope) { p.Organization = "" },
+		"row":          func(p *Scope) { p.Row = "r2" },
+		"field":        func(p *Scope) { p.Field = "token" },
 		// The same letters, cut elsewhere.
-		"organization and row": func(p *Place) { p.Organization, p.Row = "o1r", "1" },
-		"row and field":        func(p *Place) { p.Row, p.Field = "r1client", "_secret" },
-		"swapped":              func(p *Place) { p.Organization, p.Row = p.Row, p.Organization },
+		"organization and row": func(p *Scope) { p.Organization, p.Row = "o1r", "1" },
+		"row and field":        func(p *Scope) { p.Row, p.Field = "r1client", "_secret" },
+		"swapped":              func(p *Scope) { p.Organization, p.Row = p.Row, p.Organization },
 	}
-	for name, move := range moves {
-		place := testPlace
-		move(&place)
-		got, err := ring.Open(place, sealed)
+	for name, change := range changes {
+		scope := testScope
+		change(&scope)
+		got, err := ring.Open(scope, sealed)
 		if !errors.Is(err, ErrNotAuthentic) || !got.IsZero() {
 			t.Errorf("another %s: got %v", name, err)
 		}
 	}
 }
 
-func TestSeal_refusesHalfAPlace(t *testing.T) {
+func TestSeal_rejectsIncompleteScope(t *testing.T) {
 	ring := GenerateKeyring()
-	for _, place := range []Place{
+	for _, scope := range []Scope{
 		{},
 		{Cluster: "c", Row: "r", Field: "f"},
 		{Region: "us", Row: "r", Field: "f"},
 		{Region: "us", Cluster: "c", Field: "f"},
 		{Region: "us", Cluster: "c", Row: "r"},
 	} {
-		if _, err := ring.Seal(place, NewSecret("x")); err == nil {
-			t.Errorf("sealed for %+v", place)
+		if _, err := ring.Seal(scope, NewSecret("x")); err == nil {
+			t.Errorf("sealed for %+v", scope)
 		}
-		if _, err := ring.Open(place, mustSeal(t, ring, "x")); err == nil {
-			t.Errorf("opened at %+v", place)
+		if _, err := ring.Open(scope, mustSeal(t, ring, "x")); err == nil {
+			t.Errorf("opened at %+v", scope)
 		}
 	}
 }
 
-func TestOpen_refusesEveryAlteredByte(t *testing.T) {
+func TestOpen_detectsEveryModifiedByte(t *testing.T) {
 	ring := GenerateKeyring()
 	sealed := mustSeal(t, ring, "s")
 	for i := range sealed {
 		altered := bytes.Clone(sealed)
 		altered[i] ^= 0x40
-		_, err := ring.Open(testPlace, altered)
+		_, err := ring.Open(testScope, altered)
 		inKeyID := i >= 1 && i < 1+len(keyID{})
 		if inKeyID != errors.Is(err, ErrUnknownKey) || inKeyID == errors.Is(err, ErrNotAuthentic) {
 			t.Errorf("byte %d altered: %v", i, err)
 		}
 	}
 	for n := range sealed {
-		if _, err := ring.Open(testPlace, sealed[:n]); !errors.Is(err, ErrNotAuthentic) {
+		if _, err := ring.Open(testScope, sealed[:n]); !errors.Is(err, ErrNotAuthentic) {
 			t.Errorf("cut to %d bytes: %v", n, err)
 		}
 	}
-	if _, err := ring.Open(testPlace, append(bytes.Clone(sealed), 0)); !errors.Is(err, ErrNotAuthentic) {
+	if _, err := ring.Open(testScope, append(bytes.Clone(sealed), 0)); !errors.Is(err, ErrNotAuthentic) {
 		t.Errorf("one byte longer: %v", err)
 	}
 }
 
-func TestSeal_differsEachTime(t *testing.T) {
+func TestSeal_isRandomized(t *testing.T) {
 	ring := GenerateKeyring()
 	if bytes.Equal(mustSeal(t, ring, "s"), mustSeal(t, ring, "s")) {
 		t.Error("equal secrets look equal when sealed")
 	}
 }
 
-func TestSealed_prints(t *testing.T) {
-	sealed := mustSeal(t, GenerateKeyring(), hidden)
-	want := fmt.Sprintf("[sealed %d bytes]", Overhead+len(hidden))
+func TestSealed_printsOnlyLength(t *testing.T) {
+	sealed := mustSeal(t, GenerateKeyring(), testSecret)
+	want := fmt.Sprintf("[sealed %d bytes]", Overhead+len(testSecret))
 	raw, err := json.Marshal(map[string]any{"s": sealed})
 	if err != nil {
 		t.Fatal(err)
@@ -112,7 +112,7 @@ func TestJoinParts_isUnambiguous(t *testing.T) {
 	seen := map[string]int{}
 	for i, list := range lists {
 		key := string(joinParts(list...))
-		if j, taken := seen[key]; taken {
+		if j, ok := seen[key]; ok {
 			t.Errorf("%q and %q give the same bytes", list, lists[j])
 		}
 		seen[key] = i
@@ -121,7 +121,7 @@ func TestJoinParts_isUnambiguous(t *testing.T) {
 
 func mustSeal(t testing.TB, ring *Keyring, text string) Sealed {
 	t.Helper()
-	sealed, err := ring.Seal(testPlace, NewSecret(text))
+	sealed, err := ring.Seal(testScope, NewSecret(text))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -80,7 +80,7 @@ func (s *Secret) UnmarshalText(text []byte) error {
 func ReadSecretFile(path string) (Secret, error) {
 	return readSecret(path, func(text []byte) (string, error) {
 		secret := bytes.TrimRight(text, "\r\n")
-		if _, err := textfile.Line(secret); bytes.IndexByte(secret, '\n') >= 0 {
+		if _, err := textfile.SingleLine(secret); bytes.IndexByte(secret, '\n') >= 0 {
 			return "", err
 		}
 		return string(secret), nil
@@ -88,19 +88,19 @@ func ReadSecretFile(path string) (Secret, error) {
 }
 
 // ReadTokenFile is ReadSecretFile for what has no white space around it: tokens, but not passwords.
-func ReadTokenFile(path string) (Secret, error) { return readSecret(path, textfile.Line) }
+func ReadTokenFile(path string) (Secret, error) { return readSecret(path, textfile.SingleLine) }
 
 // ReadKeyFile is ReadSecretFile for keys as PEM or base64, which may have several lines.
 func ReadKeyFile(path string) (Secret, error) {
 	return readSecret(path, func(text []byte) (string, error) { return string(bytes.TrimSpace(text)), nil })
 }
 
-func readSecret(path string, read func([]byte) (string, error)) (Secret, error) {
+func readSecret(path string, parse func([]byte) (string, error)) (Secret, error) {
 	raw, err := textfile.ReadPrivate(path)
 	if err != nil {
 		return Secret{}, fmt.Errorf("read secret: %w", err)
 	}
-	text, err := read(raw)
+	text, err := parse(raw)
 	if err != nil {
 		return Secret{}, fmt.Errorf("read secret: %s %w", path, err)
 	}

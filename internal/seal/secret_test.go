@@ -14,7 +14,7 @@ import (
 	"domicile/internal/textfile"
 )
 
-const hidden = "hunter2-and-more"
+const testSecret = "hunter2-and-more"
 
 // holder has a secret where fmt cannot call its methods: in an unexported field.
 type holder struct {
@@ -22,8 +22,8 @@ type holder struct {
 	secret Secret
 }
 
-func TestSecret_neverPrints(t *testing.T) {
-	secret := NewSecret(hidden)
+func TestSecret_isNeverPrinted(t *testing.T) {
+	secret := NewSecret(testSecret)
 	values := map[string]any{
 		"secret":             secret,
 		"pointer":            &secret,
@@ -38,25 +38,25 @@ func TestSecret_neverPrints(t *testing.T) {
 	verbs := []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%X", "%d", "%10v", "%T %[1]v"}
 	for name, value := range values {
 		for _, verb := range verbs {
-			assertHidden(t, name+" "+verb, fmt.Sprintf(verb, value))
+			assertRedacted(t, name+" "+verb, fmt.Sprintf(verb, value))
 		}
 		raw, err := json.Marshal(value)
 		if err != nil {
 			t.Fatal(err)
 		}
-		assertHidden(t, name+" json", string(raw))
+		assertRedacted(t, name+" json", string(raw))
 
 		var out bytes.Buffer
 		slog.New(slog.NewJSONHandler(&out, nil)).Info("m", "v", value)
 		slog.New(slog.NewTextHandler(&out, nil)).Info("m", "v", value)
-		assertHidden(t, name+" slog", out.String())
+		assertRedacted(t, name+" slog", out.String())
 	}
 	if got := fmt.Sprintf("%v %+v %#v", secret, secret, secret); got != "[redacted] [redacted] [redacted]" {
 		t.Errorf("got %s", got)
 	}
 }
 
-func TestKeys_neverPrint(t *testing.T) {
+func TestKeys_areNeverPrinted(t *testing.T) {
 	ring := GenerateKeyring()
 	var key [keySize]byte
 	for _, k := range ring.roots.Load().keys {
@@ -75,11 +75,11 @@ func TestKeys_neverPrint(t *testing.T) {
 	}
 }
 
-func assertHidden(t *testing.T, what, printed string) {
+func assertRedacted(t *testing.T, name, printed string) {
 	t.Helper()
-	for _, form := range []string{hidden, fmt.Sprintf("%x", hidden), fmt.Sprintf("%X", hidden), "104 117 110"} {
+	for _, form := range []string{testSecret, fmt.Sprintf("%x", testSecret), fmt.Sprintf("%X", testSecret), "104 117 110"} {
 		if strings.Contains(printed, form) {
-			t.Errorf("%s prints the secret: %s", what, printed)
+			t.Errorf("%s prints the secret: %s", name, printed)
 		}
 	}
 }
@@ -112,19 +112,19 @@ func TestReadSecretFile(t *testing.T) {
 	tests := []struct {
 		name, content string
 		mode          os.FileMode
-		want, problem string
+		want, wantErr string
 	}{
-		{"plain", hidden, 0o600, hidden, ""},
-		{"line end", hidden + "\n", 0o640, hidden, ""},
-		{"byte-order mark", "\uFEFF" + hidden + "\r\n", 0o600, hidden, ""},
-		{"windows line end", hidden + "\r\n", 0o400, hidden, ""},
+		{"plain", testSecret, 0o600, testSecret, ""},
+		{"line end", testSecret + "\n", 0o640, testSecret, ""},
+		{"byte-order mark", "\uFEFF" + testSecret + "\r\n", 0o600, testSecret, ""},
+		{"windows line end", testSecret + "\r\n", 0o400, testSecret, ""},
 		{"inner spaces stay", " a b ", 0o600, " a b ", ""},
-		{"two lines", hidden + "\n" + hidden, 0o600, "", "has 2 lines"},
+		{"two lines", testSecret + "\n" + testSecret, 0o600, "", "has 2 lines"},
 		{"empty", "", 0o600, "", "is empty"},
 		{"only a line end", "\n", 0o600, "", "is empty"},
-		{"world readable", hidden, 0o644, "", "open to every user"},
-		{"world writable", hidden, 0o602, "", "open to every user"},
-		{"too large", strings.Repeat(hidden, textfile.MaxSize/len(hidden)+1), 0o600, "", "larger than"},
+		{"world readable", testSecret, 0o644, "", "open to every user"},
+		{"world writable", testSecret, 0o602, "", "open to every user"},
+		{"too large", strings.Repeat(testSecret, textfile.MaxSize/len(testSecret)+1), 0o600, "", "larger than"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -134,16 +134,16 @@ func TestReadSecretFile(t *testing.T) {
 			if got.Reveal() != tt.want {
 				t.Errorf("got %q, want %q", got.Reveal(), tt.want)
 			}
-			if tt.problem == "" {
+			if tt.wantErr == "" {
 				if err != nil {
 					t.Error(err)
 				}
 				return
 			}
-			if err == nil || !strings.Contains(err.Error(), tt.problem) || !strings.Contains(err.Error(), path) {
-				t.Fatalf("got error %v, want %q with the path", err, tt.problem)
+			if err == nil || !strings.Contains(err.Error(), tt.wantErr) || !strings.Contains(err.Error(), path) {
+				t.Fatalf("got error %v, want %q with the path", err, tt.wantErr)
 			}
-			assertHidden(t, "error", err.Error())
+			assertRedacted(t, "error", err.Error())
 		})
 	}
 	if _, err := ReadSecretFile(filepath.Join(t.TempDir(), "none")); !errors.Is(err, os.ErrNotExist) {
@@ -153,8 +153,8 @@ func TestReadSecretFile(t *testing.T) {
 
 func TestReadTokenFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "token")
-	writeFile(t, path, "\uFEFF "+hidden+" \t\r\n\r\n", 0o600)
-	if got, err := ReadTokenFile(path); err != nil || got.Reveal() != hidden {
+	writeFile(t, path, "\uFEFF "+testSecret+" \t\r\n\r\n", 0o600)
+	if got, err := ReadTokenFile(path); err != nil || got.Reveal() != testSecret {
 		t.Errorf("got %q, %v", got.Reveal(), err)
 	}
 	writeFile(t, path, "\uFEFF \n", 0o600)
@@ -163,23 +163,23 @@ func TestReadTokenFile(t *testing.T) {
 	}
 }
 
-// TestField_typed05_tokenFile: a file gives the token, or says what is wrong with it.
-func TestField_typed05_tokenFile(t *testing.T) {
+// TestReadTokenFile_explainsMalformedFiles: a file gives the token, or says what is wrong with it.
+func TestReadTokenFile_explainsMalformedFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "token")
 	for content, want := range map[string]string{
-		hidden + "\r\n": "", "\u200b" + hidden + "\u00a0\n": "", "\uFEFF\r\n " + hidden + "\r\n\r\n": "",
-		hidden + "\n" + hidden + "\n": "has 2 lines", hidden + "\r\n# for us\r\n": "has 2 lines", hidden + "\u200b" + hidden: "an invisible character (U+200B)",
+		testSecret + "\r\n": "", "\u200b" + testSecret + "\u00a0\n": "", "\uFEFF\r\n " + testSecret + "\r\n\r\n": "",
+		testSecret + "\n" + testSecret + "\n": "has 2 lines", testSecret + "\r\n# for us\r\n": "has 2 lines", testSecret + "\u200b" + testSecret: "an invisible character (U+200B)",
 	} {
 		writeFile(t, path, content, 0o600)
 		got, err := ReadTokenFile(path)
-		if want == "" && (err != nil || got.Reveal() != hidden) {
+		if want == "" && (err != nil || got.Reveal() != testSecret) {
 			t.Errorf("%q: got %q, %v", content, got.Reveal(), err)
 		}
 		if want != "" && (err == nil || !strings.Contains(err.Error(), path+" has") || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: %v, want %s", content, err, want)
 		}
 		if err != nil {
-			assertHidden(t, "error", err.Error())
+			assertRedacted(t, "error", err.Error())
 		}
 	}
 	writeFile(t, path, "YWJj\r\nZGVm\r\n", 0o600)

@@ -47,11 +47,11 @@ func ParseSigningKey(keyPEM Secret) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// Certify wraps the public part of a signing key in a self-signed certificate (RFC 5280), for providers that accept a public key in no
+// SelfSignedCertificate wraps the public part of a signing key in a self-signed certificate (RFC 5280), for providers that accept a public key in no
 // other form. It proves nothing. The result is DER.
-func Certify(key crypto.Signer, name string, from, until time.Time) ([]byte, error) {
+func SelfSignedCertificate(key crypto.Signer, name string, notBefore, notAfter time.Time) ([]byte, error) {
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, NotBefore: from, NotAfter: until,
+		Subject: pkix.Name{CommonName: name}, NotBefore: notBefore, NotAfter: notAfter,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 		BasicConstraintsValid: true,
 	}

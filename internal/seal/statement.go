@@ -34,7 +34,7 @@ var statementAlgorithms = map[x509.PublicKeyAlgorithm]struct {
 
 // Sign makes a statement of whole lines.
 func (p *PeerCredentials) Sign(text []byte, now time.Time) ([]byte, error) {
-	pair := p.latest().pair
+	pair := p.latestFiles().pair
 	s := signature{At: now.UTC().Truncate(time.Second), Certificate: pair.Leaf.Raw}
 	var err error
 	s.Signature, err = crypto.SignMessage(pair.PrivateKey.(crypto.Signer), rand.Reader, s.message(text), statementAlgorithms[pair.Leaf.PublicKeyAlgorithm].hash)
@@ -56,9 +56,9 @@ type Statement struct {
 func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	text, last := splitStatement(signed)
 	var s signature
-	malformed := json.Unmarshal(last, &s)
+	jsonErr := json.Unmarshal(last, &s)
 	leaf, err := x509.ParseCertificate(s.Certificate)
-	if malformed != nil || err != nil {
+	if jsonErr != nil || err != nil {
 		return Statement{}, errors.New("its last line is no signature: it is cut off, or something was added")
 	}
 	// The signature comes first, so that a changed file is reported as changed under any CA file.

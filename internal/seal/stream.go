@@ -22,15 +22,15 @@ var errClosed = errors.New("write to a closed sealed stream")
 // not close w; a stream that was not closed does not open to its end. aad is not stored: NewReader must be given the same.
 // Not safe for concurrent use.
 func (b *Box) NewWriter(w io.Writer, aad []byte) (io.WriteCloser, error) {
-	s := b.current().newSealer(streamFormat)
+	s := b.currentKeys().newSealer(streamFormat)
 	if _, err := w.Write(s.header[:]); err != nil {
 		return nil, fmt.Errorf("write sealed stream: %w", err)
 	}
 	return &streamWriter{
-		w:      w,
-		chunks: chunks{aead: s.aead, aad: append([]byte(nil), aad...)},
-		plain:  make([]byte, 0, chunkSize),
-		sealed: make([]byte, 0, chunkSize+tagSize),
+		w:           w,
+		chunkCipher: chunkCipher{aead: s.aead, aad: append([]byte(nil), aad...)},
+		plain:       make([]byte, 0, chunkSize),
+		sealed:      make([]byte, 0, chunkSize+tagSize),
 	}, nil
 }
 
@@ -49,14 +49,14 @@ func (b *Box) NewReader(r io.Reader, aad []byte) (io.Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read sealed stream: %w", err)
 	}
-	aead, err := b.current().derive(id, head)
+	aead, err := b.currentKeys().deriveCipher(id, head)
 	if err != nil {
 		return nil, fmt.Errorf("read sealed stream: %w", err)
 	}
 	return &streamReader{
-		r:      bufio.NewReaderSize(r, chunkSize+tagSize+1),
-		chunks: chunks{aead: aead, aad: append([]byte(nil), aad...)},
-		plain:  make([]byte, 0, chunkSize),
+		r:           bufio.NewReaderSize(r, chunkSize+tagSize+1),
+		chunkCipher: chunkCipher{aead: aead, aad: append([]byte(nil), aad...)},
+		plain:       make([]byte, 0, chunkSize),
 	}, nil
 }
 
@@ -71,15 +71,15 @@ func StreamKeyID(r io.Reader) string {
 	return id.String()
 }
 
-// chunks seals or opens one chunk after the other.
-type chunks struct {
+// chunkCipher seals or opens one chunk after the other.
+type chunkCipher struct {
 	aead  cipher.AEAD
 	aad   []byte
 	count uint64
 }
 
-// nonce returns the nonce of the next chunk: eight bytes of number, three of zero, one that marks the last.
-func (c *chunks) nonce(last bool) []byte {
+// nextNonce returns the nonce of the next chunk: eight bytes of number, three of zero, one that marks the last.
+func (c *chunkCipher) nextNonce(last bool) []byte {
 	var nonce [nonceSize]byte
 	binary.BigEndian.PutUint64(nonce[:8], c.count)
 	if last {
@@ -91,7 +91,7 @@ func (c *chunks) nonce(last bool) []byte {
 
 type streamWriter struct {
 	w io.Writer
-	chunks
+	chunkCipher
 	plain  []byte // of the chunk being filled; full ones wait until it is known whether they are the last
 	sealed []byte // scratch
 	err    error  // sticky
@@ -129,7 +129,7 @@ func (s *streamWriter) Close() error {
 }
 
 func (s *streamWriter) flush(last bool) {
-	s.sealed = s.aead.Seal(s.sealed[:0], s.nonce(last), s.plain, s.aad)
+	s.sealed = s.aead.Seal(s.sealed[:0], s.nextNonce(last), s.plain, s.aad)
 	s.plain = s.plain[:0]
 	if _, err := s.w.Write(s.sealed); err != nil {
 		s.err = fmt.Errorf("write sealed stream: %w", err)
@@ -138,7 +138,7 @@ func (s *streamWriter) flush(last bool) {
 
 type streamReader struct {
 	r *bufio.Reader
-	chunks
+	chunkCipher
 	plain []byte // of the present chunk
 	rest  []byte // part of plain that is not handed out yet
 	err   error  // sticky; io.EOF after the last chunk
@@ -162,17 +162,17 @@ func (s *streamReader) Read(p []byte) (int, error) {
 
 // fill opens the next chunk. It looks one byte beyond the chunk: where nothing follows, the chunk must be marked last.
 func (s *streamReader) fill() {
-	ahead, err := s.r.Peek(chunkSize + tagSize + 1)
+	peeked, err := s.r.Peek(chunkSize + tagSize + 1)
 	if err != nil && !errors.Is(err, io.EOF) {
 		s.err = fmt.Errorf("read sealed stream: %w", err)
 		return
 	}
 	last := err != nil
-	sealed := ahead[:min(len(ahead), chunkSize+tagSize)]
-	number := s.count
-	plain, err := s.aead.Open(s.plain[:0], s.nonce(last), sealed, s.aad)
-	if err != nil || (last && len(plain) == 0 && number > 0) {
-		s.err = fmt.Errorf("read sealed stream: %w: chunk %d is altered, misplaced or cut", ErrNotAuthentic, number)
+	sealed := peeked[:min(len(peeked), chunkSize+tagSize)]
+	index := s.count
+	plain, err := s.aead.Open(s.plain[:0], s.nextNonce(last), sealed, s.aad)
+	if err != nil || (last && len(plain) == 0 && index > 0) {
+		s.err = fmt.Errorf("read sealed stream: %w: chunk %d is altered, misplaced or cut", ErrNotAuthentic, index)
 		return
 	}
 	s.rest = plain

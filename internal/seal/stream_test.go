@@ -33,7 +33,7 @@ func TestStream_roundTrip(t *testing.T) {
 	}
 }
 
-func TestStream_passesReaderTest(t *testing.T) {
+func TestStream_conformsToIOReader(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
 	plain := pattern(chunkSize + 100)
 	r, err := box.NewReader(bytes.NewReader(sealStream(t, box, plain)), []byte("aad"))
@@ -45,7 +45,7 @@ func TestStream_passesReaderTest(t *testing.T) {
 	}
 }
 
-func TestStream_refusesSurgery(t *testing.T) {
+func TestStream_detectsTampering(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
 	sealed := sealStream(t, box, pattern(3*chunkSize+100))
 	short := sealStream(t, box, pattern(100))
@@ -87,7 +87,7 @@ func TestStream_refusesSurgery(t *testing.T) {
 	}
 }
 
-func TestStream_refusesEveryAlteredByte(t *testing.T) {
+func TestStream_detectsEveryModifiedByte(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
 	sealed := sealStream(t, box, pattern(100))
 	for i := range sealed {
@@ -128,7 +128,7 @@ func TestStream_boundToAADAndKey(t *testing.T) {
 }
 
 // An empty last chunk after full ones is validly sealed but not what a writer writes: a stream has one sealed form.
-func TestStream_refusesEmptyLastChunk(t *testing.T) {
+func TestStream_rejectsEmptyLastChunk(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
 	var out bytes.Buffer
 	w, err := box.NewWriter(&out, []byte("aad"))
@@ -146,7 +146,7 @@ func TestStream_refusesEmptyLastChunk(t *testing.T) {
 	}
 }
 
-func TestStream_unclosedDoesNotOpen(t *testing.T) {
+func TestStream_rejectsUnclosedStream(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
 	var out bytes.Buffer
 	w, err := box.NewWriter(&out, []byte("aad"))
@@ -161,7 +161,7 @@ func TestStream_unclosedDoesNotOpen(t *testing.T) {
 	}
 }
 
-func TestStream_closesOnce(t *testing.T) {
+func TestStream_closeIsIdempotent(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
 	var out bytes.Buffer
 	w, err := box.NewWriter(&out, nil)
@@ -179,12 +179,12 @@ func TestStream_closesOnce(t *testing.T) {
 	}
 }
 
-// failing takes n bytes and then fails.
-type failing struct{ n int }
+// failingWriter takes n bytes and then fails.
+type failingWriter struct{ n int }
 
 var errDisk = errors.New("disk full")
 
-func (f *failing) Write(p []byte) (int, error) {
+func (f *failingWriter) Write(p []byte) (int, error) {
 	if len(p) > f.n {
 		return f.n, errDisk
 	}
@@ -194,10 +194,10 @@ func (f *failing) Write(p []byte) (int, error) {
 
 func TestStream_reportsIOErrors(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
-	if _, err := box.NewWriter(&failing{}, nil); !errors.Is(err, errDisk) {
+	if _, err := box.NewWriter(&failingWriter{}, nil); !errors.Is(err, errDisk) {
 		t.Errorf("header: %v", err)
 	}
-	w, err := box.NewWriter(&failing{n: headerSize + sealedChunk}, nil)
+	w, err := box.NewWriter(&failingWriter{n: headerSize + sealedChunk}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -284,7 +284,7 @@ func sealStream(t testing.TB, box *Box, plain []byte) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for piece := range pieces(plain) {
+	for piece := range splitUnaligned(plain) {
 		if _, err := w.Write(piece); err != nil {
 			t.Fatal(err)
 		}
@@ -295,8 +295,8 @@ func sealStream(t testing.TB, box *Box, plain []byte) []byte {
 	return out.Bytes()
 }
 
-// pieces cuts b into parts that do not line up with chunks.
-func pieces(b []byte) func(func([]byte) bool) {
+// splitUnaligned cuts b into parts that do not line up with chunks.
+func splitUnaligned(b []byte) func(func([]byte) bool) {
 	return func(yield func([]byte) bool) {
 		for len(b) > 0 {
 			n := min(len(b), 50_001)

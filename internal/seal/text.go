@@ -30,7 +30,7 @@ func (b *Box) SealJSON(value any, aad []byte) (string, error) {
 }
 
 // OpenJSON reads what SealJSON made. It refuses a text of more than limit bytes without opening it.
-func (b *Box) OpenJSON(text string, limit int, aad []byte, into any) error {
+func (b *Box) OpenJSON(text string, limit int, aad []byte, dst any) error {
 	if len(text) > limit {
 		return fmt.Errorf("%w: too long", ErrNotAuthentic)
 	}
@@ -38,5 +38,5 @@ func (b *Box) OpenJSON(text string, limit int, aad []byte, into any) error {
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(plaintext, into)
+	return json.Unmarshal(plaintext, dst)
 }

@@ -41,7 +41,7 @@ func TokenRegion(s string) (region string, ok bool) {
 		return "", false
 	}
 	region, _, ok = strings.Cut(rest, "_")
-	if !ok || !validLabel(region) {
+	if !ok || !isValidLabel(region) {
 		return "", false
 	}
 	return region, true

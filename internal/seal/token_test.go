@@ -8,12 +8,12 @@ import (
 )
 
 func TestMintToken(t *testing.T) {
-	shape := regexp.MustCompile(`^dom_us_[0-9A-Za-z]{49}$`)
+	format := regexp.MustCompile(`^dom_us_[0-9A-Za-z]{49}$`)
 	seen := map[string]bool{}
 	for range 1000 {
 		secret, hash := MintToken("dom_us_")
 		token := secret.Reveal()
-		if !shape.MatchString(token) {
+		if !format.MatchString(token) {
 			t.Fatalf("token %q has the wrong shape", token)
 		}
 		if seen[token] {
@@ -48,12 +48,12 @@ func TestChecksum_golden(t *testing.T) {
 	}
 }
 
-func TestRandomBase62_usesAllLetters(t *testing.T) {
+func TestRandomBase62_isUniform(t *testing.T) {
 	text := randomBase62(62 * 200)
-	for _, letter := range base62 {
+	for _, char := range base62 {
 		// 200 expected; 100 is seven standard deviations away.
-		if n := strings.Count(text, string(letter)); n < 100 || n > 300 {
-			t.Errorf("letter %c came %d times, want about 200", letter, n)
+		if n := strings.Count(text, string(char)); n < 100 || n > 300 {
+			t.Errorf("letter %c came %d times, want about 200", char, n)
 		}
 	}
 }
@@ -91,11 +91,11 @@ func TestEqualHash(t *testing.T) {
 }
 
 func TestNewID(t *testing.T) {
-	shape := regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$`)
+	format := regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$`)
 	seen := map[string]bool{}
 	for range 1000 {
 		id := NewID()
-		if !shape.MatchString(id) || seen[id] {
+		if !format.MatchString(id) || seen[id] {
 			t.Fatalf("id %q has the wrong shape or came twice", id)
 		}
 		seen[id] = true
@@ -103,8 +103,8 @@ func TestNewID(t *testing.T) {
 }
 
 func TestRandomWord(t *testing.T) {
-	word := RandomWord(32)
-	if len(word) != 52 || word == RandomWord(32) || word != strings.ToLower(word) || strings.ContainsAny(word, "=-_ ") {
+	word := RandomBase32(32)
+	if len(word) != 52 || word == RandomBase32(32) || word != strings.ToLower(word) || strings.ContainsAny(word, "=-_ ") {
 		t.Errorf("word is %q", word)
 	}
 }
@@ -121,7 +121,7 @@ func TestRandomText(t *testing.T) {
 // An id is typed on command lines, where a hyphen begins a flag.
 func TestIDs_neverBeginWithAHyphen(t *testing.T) {
 	for range 2000 { // one in 64 texts would
-		for _, id := range []string{RandomText(32), RandomText(9), RandomWord(10), NewID()} {
+		for _, id := range []string{RandomText(32), RandomText(9), RandomBase32(10), NewID()} {
 			if id[0] == '-' {
 				t.Fatalf("%q would be a flag", id)
 			}

@@ -126,9 +126,9 @@ type EventLogConfig struct {
 
 // EventLog writes request events.
 type EventLog struct {
-	log  *slog.Logger
-	keep uint64 // successful events whose 63-bit number is below this are written
-	slow time.Duration
+	log       *slog.Logger
+	threshold uint64 // successful events whose 63-bit number is below this are written
+	slow      time.Duration
 }
 
 // NewEventLog returns a log that writes to logger at level info.
@@ -139,14 +139,14 @@ func NewEventLog(logger *slog.Logger, cfg EventLogConfig) *EventLog {
 	if cfg.Slow <= 0 {
 		cfg.Slow = time.Second
 	}
-	return &EventLog{log: logger, keep: ratioBound(cfg.Sample), slow: cfg.Slow}
+	return &EventLog{log: logger, threshold: samplingThreshold(cfg.Sample), slow: cfg.Slow}
 }
 
 // Finish writes the event, once, at the end of the request. Sampling follows
 // the trace id, so that a sampled trace also has its log line when the two
 // fractions are equal.
 func (l *EventLog) Finish(ctx context.Context, e *Event, latency time.Duration) {
-	if e == nil || !l.wanted(ctx, e, latency) || !l.log.Enabled(ctx, slog.LevelInfo) {
+	if e == nil || !l.shouldLog(ctx, e, latency) || !l.log.Enabled(ctx, slog.LevelInfo) {
 		return
 	}
 	attrs := make([]slog.Attr, 0, 12)
@@ -157,9 +157,9 @@ func (l *EventLog) Finish(ctx context.Context, e *Event, latency time.Duration) 
 		slog.String("outcome", string(e.Outcome())),
 		slog.Float64("ms", milliseconds(latency)),
 	)
-	attrs = appendText(attrs, "organization", e.organization)
-	attrs = appendText(attrs, "error", e.errorKind)
-	attrs = appendText(attrs, "request_id", e.requestID)
+	attrs = appendNonEmpty(attrs, "organization", e.organization)
+	attrs = appendNonEmpty(attrs, "error", e.errorKind)
+	attrs = appendNonEmpty(attrs, "request_id", e.requestID)
 	if seq := e.seq.Load(); seq != 0 {
 		attrs = append(attrs, slog.Uint64("seq", seq))
 	}
@@ -171,20 +171,20 @@ func (l *EventLog) Finish(ctx context.Context, e *Event, latency time.Duration) 
 	_ = l.log.Handler().Handle(ctx, r)
 }
 
-func (l *EventLog) wanted(ctx context.Context, e *Event, latency time.Duration) bool {
+func (l *EventLog) shouldLog(ctx context.Context, e *Event, latency time.Duration) bool {
 	if e.Outcome() != OutcomeOK || e.errorKind != "" || latency >= l.slow {
 		return true
 	}
-	if l.keep > math.MaxInt64 {
+	if l.threshold > math.MaxInt64 {
 		return true
 	}
 	if sc := trace.SpanContextFromContext(ctx); sc.HasTraceID() {
-		return traceNumber(sc.TraceID()) < l.keep
+		return traceNumber(sc.TraceID()) < l.threshold
 	}
-	return rand.Uint64()>>1 < l.keep
+	return rand.Uint64()>>1 < l.threshold
 }
 
-func appendText(attrs []slog.Attr, key, value string) []slog.Attr {
+func appendNonEmpty(attrs []slog.Attr, key, value string) []slog.Attr {
 	if value == "" {
 		return attrs
 	}

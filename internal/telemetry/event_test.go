@@ -49,7 +49,7 @@ func TestEvent(t *testing.T) {
 	}
 }
 
-func TestEvent_absent(t *testing.T) {
+func TestEvent_acceptsNilReceiver(t *testing.T) {
 	e := EventFrom(context.Background())
 	if e != nil {
 		t.Fatal("event from nowhere")
@@ -99,21 +99,21 @@ func TestEventSampling(t *testing.T) {
 		}
 		return bytes.Count(out.Bytes(), []byte("\n"))
 	}
-	nothing := func(*Event) {}
+	noop := func(*Event) {}
 	tenth := EventLogConfig{Sample: 0.1}
 	tests := []struct {
 		name     string
 		got      int
 		min, max int
 	}{
-		{"zero value is all", count(EventLogConfig{}, slog.LevelInfo, nothing, 0), 2000, 2000},
-		{"all", count(EventLogConfig{Sample: 1}, slog.LevelInfo, nothing, 0), 2000, 2000},
-		{"a tenth", count(tenth, slog.LevelInfo, nothing, 0), 100, 320},
+		{"zero value is all", count(EventLogConfig{}, slog.LevelInfo, noop, 0), 2000, 2000},
+		{"all", count(EventLogConfig{Sample: 1}, slog.LevelInfo, noop, 0), 2000, 2000},
+		{"a tenth", count(tenth, slog.LevelInfo, noop, 0), 100, 320},
 		{"refused", count(tenth, slog.LevelInfo, func(e *Event) { e.SetStatus(404) }, 0), 2000, 2000},
 		{"failed", count(tenth, slog.LevelInfo, func(e *Event) { e.SetStatus(500) }, 0), 2000, 2000},
 		{"error kind", count(tenth, slog.LevelInfo, func(e *Event) { e.SetError("x") }, 0), 2000, 2000},
-		{"slow", count(tenth, slog.LevelInfo, nothing, time.Second), 2000, 2000},
-		{"level", count(EventLogConfig{}, slog.LevelWarn, nothing, 0), 0, 0},
+		{"slow", count(tenth, slog.LevelInfo, noop, time.Second), 2000, 2000},
+		{"level", count(EventLogConfig{}, slog.LevelWarn, noop, 0), 0, 0},
 	}
 	for _, tt := range tests {
 		if tt.got < tt.min || tt.got > tt.max {
@@ -122,8 +122,8 @@ func TestEventSampling(t *testing.T) {
 	}
 }
 
-// TestEventSampling_followsTraces: equal fractions keep the same requests.
-func TestEventSampling_followsTraces(t *testing.T) {
+// TestEventSampling_matchesTraceSampling: equal fractions keep the same requests.
+func TestEventSampling_matchesTraceSampling(t *testing.T) {
 	tracing, err := NewTracing(t.Context(), TraceConfig{File: t.TempDir() + "/spans", Sample: 0.2})
 	if err != nil {
 		t.Fatal(err)
@@ -172,9 +172,9 @@ func BenchmarkRequest(b *testing.B) {
 		e := EventFrom(ctx)
 		e.SetOrganization("org-1")
 		e.SetStatus(200)
-		took := time.Since(begin)
-		log.Finish(ctx, e, took)
-		class.Done("GET", 200, took)
+		elapsed := time.Since(begin)
+		log.Finish(ctx, e, elapsed)
+		class.Done("GET", 200, elapsed)
 		span.End()
 	}
 }

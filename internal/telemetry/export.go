@@ -19,37 +19,37 @@ import (
 type scrubber struct {
 	next      sdktrace.SpanExporter
 	collector egress.Collector
-	fault     faults
+	failures  failureLog
 }
 
 func (s *scrubber) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpan) error {
 	clean := make([]sdktrace.ReadOnlySpan, len(spans))
 	for i, span := range spans {
-		clean[i] = scrubbed{span}
+		clean[i] = scrubbedSpan{span}
 	}
-	s.fault.note(s.next.ExportSpans(s.collector.Counting(ctx), clean), len(spans))
+	s.failures.record(s.next.ExportSpans(s.collector.WithCounting(ctx), clean), len(spans))
 	return nil
 }
 
 func (s *scrubber) Shutdown(ctx context.Context) error { return s.next.Shutdown(ctx) }
 
-// scrubbed hides the message of recorded errors, which may quote a request.
-type scrubbed struct{ sdktrace.ReadOnlySpan }
+// scrubbedSpan hides the message of recorded errors, which may quote a request.
+type scrubbedSpan struct{ sdktrace.ReadOnlySpan }
 
-func (s scrubbed) Events() []sdktrace.Event {
+func (s scrubbedSpan) Events() []sdktrace.Event {
 	events := s.ReadOnlySpan.Events()
 	if len(events) == 0 {
 		return events
 	}
 	clean := make([]sdktrace.Event, len(events))
 	for i, e := range events {
-		kept := make([]attribute.KeyValue, 0, len(e.Attributes))
+		attrs := make([]attribute.KeyValue, 0, len(e.Attributes))
 		for _, a := range e.Attributes {
 			if a.Key != "exception.message" {
-				kept = append(kept, a)
+				attrs = append(attrs, a)
 			}
 		}
-		e.Attributes = kept
+		e.Attributes = attrs
 		clean[i] = e
 	}
 	return clean
@@ -87,7 +87,7 @@ type spanLink struct {
 func (x *lineExporter) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySpan) error {
 	enc := json.NewEncoder(x.out)
 	for _, span := range spans {
-		if err := enc.Encode(lineOf(span)); err != nil {
+		if err := enc.Encode(toSpanLine(span)); err != nil {
 			return err
 		}
 	}
@@ -96,7 +96,7 @@ func (x *lineExporter) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlyS
 
 func (x *lineExporter) Shutdown(context.Context) error { return x.out.Flush() }
 
-func lineOf(span sdktrace.ReadOnlySpan) spanLine {
+func toSpanLine(span sdktrace.ReadOnlySpan) spanLine {
 	line := spanLine{
 		Name:       span.Name(),
 		Package:    span.InstrumentationScope().Name,
@@ -107,8 +107,8 @@ func lineOf(span sdktrace.ReadOnlySpan) spanLine {
 		Ms:         milliseconds(span.EndTime().Sub(span.StartTime())),
 		Error:      span.Status().Code == codes.Error,
 		Reason:     span.Status().Description,
-		Attributes: mapOf(span.Attributes()),
-		Resource:   mapOf(span.Resource().Attributes()),
+		Attributes: attributesToMap(span.Attributes()),
+		Resource:   attributesToMap(span.Resource().Attributes()),
 	}
 	if span.Parent().HasSpanID() {
 		line.ParentID = span.Parent().SpanID().String()
@@ -122,7 +122,7 @@ func lineOf(span sdktrace.ReadOnlySpan) spanLine {
 	return line
 }
 
-func mapOf(attrs []attribute.KeyValue) map[string]any {
+func attributesToMap(attrs []attribute.KeyValue) map[string]any {
 	if len(attrs) == 0 {
 		return nil
 	}

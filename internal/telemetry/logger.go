@@ -30,14 +30,14 @@ func NewLogger(w io.Writer, level *slog.LevelVar, format string) *slog.Logger {
 	return slog.New(lineHandler{slog.NewJSONHandler(w, opts), builtIn})
 }
 
-// readable writes durations as people do, "1.5s": JSON would have a number without a unit. It reports whether there were any.
-func readable(attrs []slog.Attr) (changed bool) {
+// formatDurations writes durations as people do, "1.5s": JSON would have a number without a unit. It reports whether there were any.
+func formatDurations(attrs []slog.Attr) (changed bool) {
 	for i := range attrs {
 		switch value := attrs[i].Value.Resolve(); value.Kind() {
 		case slog.KindDuration:
 			attrs[i].Value, changed = slog.StringValue(value.Duration().String()), true
 		case slog.KindGroup:
-			if group := slices.Clone(value.Group()); readable(group) {
+			if group := slices.Clone(value.Group()); formatDurations(group) {
 				attrs[i].Value, changed = slog.GroupValue(group...), true
 			}
 		}
@@ -49,7 +49,7 @@ func readable(attrs []slog.Attr) (changed bool) {
 // key.
 type lineHandler struct {
 	slog.Handler
-	taken []string // keys of the group that is open, at first the line itself
+	usedKeys []string // keys of the group that is open, at first the line itself
 }
 
 func (h lineHandler) Handle(ctx context.Context, r slog.Record) error {
@@ -58,8 +58,8 @@ func (h lineHandler) Handle(ctx context.Context, r slog.Record) error {
 		attrs = append(attrs, attr)
 		return true
 	})
-	renamed := h.rename(attrs)
-	if readable(attrs) || renamed {
+	renamed := h.renameDuplicates(attrs)
+	if formatDurations(attrs) || renamed {
 		r = slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
 		r.AddAttrs(attrs...)
 	}
@@ -71,27 +71,27 @@ func (h lineHandler) Handle(ctx context.Context, r slog.Record) error {
 
 func (h lineHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	attrs = slices.Clone(attrs)
-	h.rename(attrs)
-	readable(attrs)
-	taken := slices.Clone(h.taken)
+	h.renameDuplicates(attrs)
+	formatDurations(attrs)
+	usedKeys := slices.Clone(h.usedKeys)
 	for _, attr := range attrs {
-		taken = append(taken, attr.Key)
+		usedKeys = append(usedKeys, attr.Key)
 	}
-	return lineHandler{h.Handler.WithAttrs(attrs), taken}
+	return lineHandler{h.Handler.WithAttrs(attrs), usedKeys}
 }
 
 func (h lineHandler) WithGroup(name string) slog.Handler {
 	group := []slog.Attr{{Key: name}}
-	h.rename(group)
+	h.renameDuplicates(group)
 	return lineHandler{h.Handler.WithGroup(group[0].Key), []string{traceIDKey}}
 }
 
-// rename gives a free key to each attribute whose key the line or an earlier attribute already uses. It reports whether there were any.
-func (h lineHandler) rename(attrs []slog.Attr) (renamed bool) {
+// renameDuplicates gives a free key to each attribute whose key the line or an earlier attribute already uses. It reports whether there were any.
+func (h lineHandler) renameDuplicates(attrs []slog.Attr) (renamed bool) {
 	for i := range attrs {
 		attr := &attrs[i]
 		same := func(other slog.Attr) bool { return other.Key == attr.Key }
-		for attr.Key != "" && (slices.Contains(h.taken, attr.Key) || slices.ContainsFunc(attrs[:i], same)) {
+		for attr.Key != "" && (slices.Contains(h.usedKeys, attr.Key) || slices.ContainsFunc(attrs[:i], same)) {
 			attr.Key, renamed = "attr_"+attr.Key, true
 		}
 	}

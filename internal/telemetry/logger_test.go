@@ -10,8 +10,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// TestNewLogger_eachKeyOnce compares whole lines, since a parser would hide that a key comes twice.
-func TestNewLogger_eachKeyOnce(t *testing.T) {
+// TestNewLogger_renamesDuplicateKeys compares whole lines, since a parser would hide that a key comes twice.
+func TestNewLogger_renamesDuplicateKeys(t *testing.T) {
 	traced := trace.ContextWithSpanContext(t.Context(), trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{15: 1}}))
 	const id = `"trace_id":"00000000000000000000000000000001"`
 	for name, c := range map[string]struct {
@@ -46,7 +46,7 @@ func TestNewLogger_eachKeyOnce(t *testing.T) {
 }
 
 // Durations have a unit in JSON, too.
-func TestField_surroundings19_durationsAreReadable(t *testing.T) {
+func TestNewLogger_formatsDurations(t *testing.T) {
 	var out bytes.Buffer
 	NewLogger(&out, new(slog.LevelVar), "json").Info("stopping", "delay", 1500*time.Millisecond, slog.Group("disk", "running", 2*time.Second))
 	if line := out.String(); !strings.Contains(line, `"delay":"1.5s"`) || !strings.Contains(line, `"running":"2s"`) {

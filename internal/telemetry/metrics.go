@@ -97,23 +97,23 @@ type HTTPClass struct {
 	duration prometheus.Observer
 	inFlight prometheus.Gauge
 
-	// cells are resolved on first use, so that a class exports only the
+	// counters are resolved on first use, so that a class exports only the
 	// combinations that occur.
-	cells [methodCount][statusCount]atomic.Pointer[prometheus.Counter]
+	counters [methodCount][statusCount]atomic.Pointer[prometheus.Counter]
 }
 
 // Begin counts a request as in progress.
 func (c *HTTPClass) Begin() { c.inFlight.Inc() }
 
 // Done records the end of a request, with its status and duration.
-func (c *HTTPClass) Done(method string, status int, took time.Duration) {
+func (c *HTTPClass) Done(method string, status int, elapsed time.Duration) {
 	c.inFlight.Dec()
-	c.duration.Observe(took.Seconds())
+	c.duration.Observe(elapsed.Seconds())
 	c.counter(methodIndex(method), statusIndex(status)).Inc()
 }
 
 func (c *HTTPClass) counter(method, status int) prometheus.Counter {
-	cell := &c.cells[method][status]
+	cell := &c.counters[method][status]
 	if resolved := cell.Load(); resolved != nil {
 		return *resolved
 	}

@@ -41,7 +41,7 @@ func scrape(t *testing.T, reg *prometheus.Registry) map[string]float64 {
 	return got
 }
 
-func expect(t *testing.T, got, want map[string]float64) {
+func assertSeries(t *testing.T, got, want map[string]float64) {
 	t.Helper()
 	for series, value := range want {
 		if v, ok := got[series]; !ok || v < value-1e-6 || v > value+1e-6 {
@@ -50,8 +50,8 @@ func expect(t *testing.T, got, want map[string]float64) {
 	}
 }
 
-// lint applies Prometheus' naming rules.
-func lint(t *testing.T, reg *prometheus.Registry) {
+// lintMetrics applies Prometheus' naming rules.
+func lintMetrics(t *testing.T, reg *prometheus.Registry) {
 	t.Helper()
 	families, err := reg.Gather()
 	if err != nil {
@@ -87,7 +87,7 @@ func TestHTTPMetrics(t *testing.T) {
 	scim.Done("GET", 204, 20*time.Millisecond)
 	console.Begin()
 	console.Done("BREW", 999, time.Second)
-	expect(t, scrape(t, reg), map[string]float64{
+	assertSeries(t, scrape(t, reg), map[string]float64{
 		"domicile_http_requests_total{class=scim,method=GET,status=2xx}":        2,
 		"domicile_http_requests_total{class=console,method=other,status=other}": 1,
 		"domicile_http_requests_in_flight{class=scim}":                          1,
@@ -104,7 +104,7 @@ func TestHTTPMetrics(t *testing.T) {
 	if requests != 2 {
 		t.Errorf("%d request series, want only those that occurred", requests)
 	}
-	lint(t, reg)
+	lintMetrics(t, reg)
 }
 
 func TestLabelIndexes(t *testing.T) {
@@ -140,7 +140,7 @@ func TestRaftSink(t *testing.T) {
 	armon.AddSample([]string{"raft", "boltdb", "logsPerBatch"}, 7)
 
 	got := scrape(t, reg)
-	expect(t, got, map[string]float64{
+	assertSeries(t, got, map[string]float64{
 		"domicile_raft_peers{}":                           3,
 		"domicile_raft_leaderships_total{}":               2,
 		"domicile_raft_commit_seconds{}_count":            1,
@@ -160,14 +160,14 @@ func TestRaftSink(t *testing.T) {
 			t.Errorf("%s has labels", series)
 		}
 	}
-	lint(t, reg)
+	lintMetrics(t, reg)
 }
 
 func TestDroppedLines(t *testing.T) {
-	w := NewBufferedWriter(&sink{}, WriterConfig{Bytes: 1})
+	w := NewBufferedWriter(&fakeSink{}, WriterConfig{Bytes: 1})
 	defer w.Close()
 	w.Write([]byte("too long"))
 	reg := prometheus.NewPedanticRegistry()
 	reg.MustRegister(DroppedLines(w))
-	expect(t, scrape(t, reg), map[string]float64{"domicile_log_lines_dropped_total{}": 1})
+	assertSeries(t, scrape(t, reg), map[string]float64{"domicile_log_lines_dropped_total{}": 1})
 }

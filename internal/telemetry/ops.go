@@ -91,15 +91,15 @@ func (o *Ops) routes() http.Handler {
 	if o.cfg.Registry != nil {
 		mux.Handle("GET /metrics", promhttp.HandlerFor(o.cfg.Registry, promhttp.HandlerOpts{Registry: o.cfg.Registry}))
 	}
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { answerChecks(w, o.cfg.Live, nil) })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { answerChecks(w, o.cfg.Ready, o.cfg.Warnings) })
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeChecks(w, o.cfg.Live, nil) })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { writeChecks(w, o.cfg.Ready, o.cfg.Warnings) })
 	for path, report := range map[string]func() any{"/status": o.cfg.Status, "/digest": o.cfg.Digest} {
 		if report != nil {
-			mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) { answerReport(w, report()) })
+			mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) { writeReport(w, report()) })
 		}
 	}
 	if o.cfg.Level != nil {
-		mux.HandleFunc("GET /debug/loglevel", o.level)
+		mux.HandleFunc("GET /debug/loglevel", o.getLevel)
 		mux.HandleFunc("PUT /debug/loglevel", o.setLevel)
 	}
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
@@ -110,8 +110,8 @@ func (o *Ops) routes() http.Handler {
 	return mux
 }
 
-// answerChecks writes one line per check and 503 if any failed; a warning has a line when there is something to say.
-func answerChecks(w http.ResponseWriter, checks, warnings []Check) {
+// writeChecks writes one line per check and 503 if any failed; a warning has a line when there is something to say.
+func writeChecks(w http.ResponseWriter, checks, warnings []Check) {
 	status := http.StatusOK
 	var lines strings.Builder
 	for _, c := range checks {
@@ -137,7 +137,7 @@ func answerChecks(w http.ResponseWriter, checks, warnings []Check) {
 	_, _ = io.WriteString(w, lines.String())
 }
 
-func answerReport(w http.ResponseWriter, report any) {
+func writeReport(w http.ResponseWriter, report any) {
 	body, err := json.MarshalIndent(report, "", "  ")
 	if err != nil {
 		http.Error(w, "the report cannot be rendered", http.StatusInternalServerError)
@@ -148,7 +148,7 @@ func answerReport(w http.ResponseWriter, report any) {
 	_, _ = w.Write(append(body, '\n'))
 }
 
-func (o *Ops) level(w http.ResponseWriter, _ *http.Request) {
+func (o *Ops) getLevel(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	_, _ = fmt.Fprintln(w, strings.ToLower(o.cfg.Level.Level().String()))
 }
@@ -166,5 +166,5 @@ func (o *Ops) setLevel(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	o.cfg.Level.Set(level)
-	o.level(w, r)
+	o.getLevel(w, r)
 }

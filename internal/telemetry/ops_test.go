@@ -31,7 +31,7 @@ func startOps(t *testing.T, cfg OpsConfig) string {
 	return "http://" + ops.listener.Addr().String()
 }
 
-func ask(t *testing.T, method, url, body string) (int, string) {
+func doRequest(t *testing.T, method, url, body string) (int, string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	if err != nil {
@@ -42,11 +42,11 @@ func ask(t *testing.T, method, url, body string) (int, string) {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(resp.Body)
+	respBody, err := io.ReadAll(resp.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return resp.StatusCode, string(answer)
+	return resp.StatusCode, string(respBody)
 }
 
 func TestOps(t *testing.T) {
@@ -87,7 +87,7 @@ func TestOps(t *testing.T) {
 		{"GET", "/", "", 404, ""},
 	}
 	for _, tt := range tests {
-		status, body := ask(t, tt.method, url+tt.path, tt.body)
+		status, body := doRequest(t, tt.method, url+tt.path, tt.body)
 		if status != tt.status || !strings.Contains(body, tt.want) {
 			t.Errorf("%s %s = %d %.200q, want %d %q", tt.method, tt.path, status, body, tt.status, tt.want)
 		}
@@ -96,21 +96,21 @@ func TestOps(t *testing.T) {
 		t.Errorf("level %v", level.Level())
 	}
 	ready.Store(true)
-	if status, _ := ask(t, "GET", url+"/readyz", ""); status != 200 {
+	if status, _ := doRequest(t, "GET", url+"/readyz", ""); status != 200 {
 		t.Errorf("ready = %d", status)
 	}
 }
 
-func TestOps_minimal(t *testing.T) {
+func TestOps_emptyConfig(t *testing.T) {
 	url := startOps(t, OpsConfig{})
 	for path, want := range map[string]int{"/healthz": 200, "/readyz": 200, "/status": 404, "/metrics": 404, "/debug/loglevel": 404} {
-		if got, _ := ask(t, "GET", url+path, ""); got != want {
+		if got, _ := doRequest(t, "GET", url+path, ""); got != want {
 			t.Errorf("%s = %d, want %d", path, got, want)
 		}
 	}
 }
 
-func TestOps_busyPort(t *testing.T) {
+func TestOps_failsIfPortIsInUse(t *testing.T) {
 	first, err := NewOps(OpsConfig{Addr: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)

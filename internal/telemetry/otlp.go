@@ -24,24 +24,24 @@ type ExportConfig struct {
 	Log      *slog.Logger // for messages that cannot go to the collector, such as that it is down
 }
 
-// faults writes a line when exporting begins to fail, and one when it works again.
-type faults struct {
-	what string
-	log  *slog.Logger
+// failureLog writes a line when exporting begins to fail, and one when it works again.
+type failureLog struct {
+	subject string
+	log     *slog.Logger
 
 	mu   sync.Mutex
 	lost int // since it began; 0: it works
 }
 
-func (f *faults) note(err error, count int) {
+func (f *failureLog) record(err error, count int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
 	case err == nil && f.lost > 0:
-		f.log.Info(f.what+" exported again", "lost", f.lost)
+		f.log.Info(f.subject+" exported again", "lost", f.lost)
 		f.lost = 0
 	case err != nil && f.lost == 0:
-		f.log.Warn(f.what+" not exported: the collector does not take them", "error", err)
+		f.log.Warn(f.subject+" not exported: the collector does not take them", "error", err)
 		fallthrough
 	case err != nil:
 		f.lost += max(count, 1)
@@ -55,18 +55,18 @@ func ExportMetrics(ctx context.Context, cfg ExportConfig, gatherer prometheus.Ga
 		return nil, err
 	}
 	exporter, err := otlpmetrichttp.New(ctx,
-		otlpmetrichttp.WithEndpointURL(cfg.Endpoint), otlpmetrichttp.WithProxy(collector.Proxy), otlpmetrichttp.WithTimeout(tryPatience))
+		otlpmetrichttp.WithEndpointURL(cfg.Endpoint), otlpmetrichttp.WithProxy(collector.Proxy), otlpmetrichttp.WithTimeout(attemptTimeout))
 	if err != nil {
 		return nil, err
 	}
-	reader := metric.NewPeriodicReader(&metricExporter{exporter, collector, faults{what: "metrics", log: cfg.Log}},
+	reader := metric.NewPeriodicReader(&metricExporter{exporter, collector, failureLog{subject: "metrics", log: cfg.Log}},
 		metric.WithProducer(bridge.NewMetricProducer(bridge.WithGatherer(gatherer))))
 	provider := metric.NewMeterProvider(metric.WithReader(reader), metric.WithResource(cfg.Source.resource()))
-	return quietly(provider.Shutdown), nil
+	return ignoreError(provider.Shutdown), nil
 }
 
-// quietly stops an exporter. An unreachable collector is not an error at shutdown.
-func quietly(stop func(context.Context) error) func(context.Context) error {
+// ignoreError stops an exporter. An unreachable collector is not an error at shutdown.
+func ignoreError(stop func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		_ = stop(ctx)
 		return nil
@@ -76,12 +76,12 @@ func quietly(stop func(context.Context) error) func(context.Context) error {
 type metricExporter struct {
 	metric.Exporter
 	collector egress.Collector
-	fault     faults
+	failures  failureLog
 }
 
 // Export implements metric.Exporter.
 func (x *metricExporter) Export(ctx context.Context, metrics *metricdata.ResourceMetrics) error {
-	x.fault.note(x.Exporter.Export(x.collector.Counting(ctx), metrics), 1)
+	x.failures.record(x.Exporter.Export(x.collector.WithCounting(ctx), metrics), 1)
 	return nil
 }
 
@@ -92,44 +92,46 @@ func ExportLog(ctx context.Context, cfg ExportConfig, level slog.Leveler) (logge
 		return nil, nil, err
 	}
 	exporter, err := otlploghttp.New(ctx,
-		otlploghttp.WithEndpointURL(cfg.Endpoint), otlploghttp.WithProxy(collector.Proxy), otlploghttp.WithTimeout(tryPatience))
+		otlploghttp.WithEndpointURL(cfg.Endpoint), otlploghttp.WithProxy(collector.Proxy), otlploghttp.WithTimeout(attemptTimeout))
 	if err != nil {
 		return nil, nil, err
 	}
 	provider := sdklog.NewLoggerProvider(
-		sdklog.WithProcessor(sdklog.NewBatchProcessor(&logExporter{exporter, collector, faults{what: "log lines", log: cfg.Log}})),
+		sdklog.WithProcessor(sdklog.NewBatchProcessor(&logExporter{exporter, collector, failureLog{subject: "log lines", log: cfg.Log}})),
 		sdklog.WithResource(cfg.Source.resource()))
-	lines := leveled{otelslog.NewHandler("domicile", otelslog.WithLoggerProvider(provider)), level}
-	return slog.New(slog.NewMultiHandler(cfg.Log.Handler(), lines)), quietly(provider.Shutdown), nil
+	handler := levelFilter{otelslog.NewHandler("domicile", otelslog.WithLoggerProvider(provider)), level}
+	return slog.New(slog.NewMultiHandler(cfg.Log.Handler(), handler)), ignoreError(provider.Shutdown), nil
 }
 
 type logExporter struct {
 	sdklog.Exporter
 	collector egress.Collector
-	fault     faults
+	failures  failureLog
 }
 
 // Export implements sdklog.Exporter.
 func (x *logExporter) Export(ctx context.Context, records []sdklog.Record) error {
-	x.fault.note(x.Exporter.Export(x.collector.Counting(ctx), records), len(records))
+	x.failures.record(x.Exporter.Export(x.collector.WithCounting(ctx), records), len(records))
 	return nil
 }
 
-// leveled is a handler that drops lines below a level.
-type leveled struct {
+// levelFilter is a handler that drops lines below a level.
+type levelFilter struct {
 	slog.Handler
 	level slog.Leveler
 }
 
 // Enabled implements slog.Handler.
-func (l leveled) Enabled(_ context.Context, level slog.Level) bool { return level >= l.level.Level() }
+func (l levelFilter) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= l.level.Level()
+}
 
 // WithAttrs implements slog.Handler.
-func (l leveled) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return leveled{l.Handler.WithAttrs(attrs), l.level}
+func (l levelFilter) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return levelFilter{l.Handler.WithAttrs(attrs), l.level}
 }
 
 // WithGroup implements slog.Handler.
-func (l leveled) WithGroup(name string) slog.Handler {
-	return leveled{l.Handler.WithGroup(name), l.level}
+func (l levelFilter) WithGroup(name string) slog.Handler {
+	return levelFilter{l.Handler.WithGroup(name), l.level}
 }

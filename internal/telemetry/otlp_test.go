@@ -12,16 +12,16 @@ import (
 	"time"
 )
 
-// collector takes what is exported, or refuses it.
-type collector struct {
+// fakeCollector takes what is exported, or refuses it.
+type fakeCollector struct {
 	*httptest.Server
 	mu    sync.Mutex
 	paths map[string]string // what came last, by path
 	down  bool
 }
 
-func newCollector(t *testing.T) *collector {
-	c := &collector{paths: make(map[string]string)}
+func newFakeCollector(t *testing.T) *fakeCollector {
+	c := &fakeCollector{paths: make(map[string]string)}
 	c.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		c.mu.Lock()
@@ -37,23 +37,23 @@ func newCollector(t *testing.T) *collector {
 	return c
 }
 
-func (c *collector) set(down bool) {
+func (c *fakeCollector) setDown(down bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.down = down
 }
 
 // An address without a path gets that of its signal, as in OTEL_EXPORTER_OTLP_ENDPOINT; one with a path stays.
-func TestField_surroundings16_endpoint(t *testing.T) {
+func TestExport_addsDefaultSignalPath(t *testing.T) {
 	for given, want := range map[string]string{
 		"http://host:4318": "http://host:4318/v1/traces", "http://host:4318/": "http://host:4318/v1/traces",
 		"https://host/v1/traces": "https://host/v1/traces", "https://host/in?key=1": "https://host/in?key=1",
 	} {
-		if got := endpoint(given, "/v1/traces"); got != want {
+		if got := withDefaultPath(given, "/v1/traces"); got != want {
 			t.Errorf("%s leads to %s, want %s", given, got, want)
 		}
 	}
-	c := newCollector(t)
+	c := newFakeCollector(t)
 	tracing, err := NewTracing(t.Context(), TraceConfig{Endpoint: Resolve(FileSettings{Traces: c.URL}, nil).Traces, Sample: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -66,14 +66,14 @@ func TestField_surroundings16_endpoint(t *testing.T) {
 }
 
 // However long a collector is away, the log has one line when that begins and one when it ends.
-func TestField_surroundings16_oneLine(t *testing.T) {
-	c := newCollector(t)
+func TestExport_logsOutageOnce(t *testing.T) {
+	c := newFakeCollector(t)
 	var log bytes.Buffer
 	tracing, err := NewTracing(t.Context(), TraceConfig{Endpoint: c.URL, Sample: 1, Log: slog.New(slog.NewTextHandler(&log, nil))})
 	if err != nil {
 		t.Fatal(err)
 	}
-	spans := func(n int) {
+	exportSpans := func(n int) {
 		for range n {
 			_, span := tracing.Tracer("test").Start(t.Context(), "one")
 			span.End()
@@ -82,11 +82,11 @@ func TestField_surroundings16_oneLine(t *testing.T) {
 			}
 		}
 	}
-	spans(1)
-	c.set(true)
-	spans(5)
-	c.set(false)
-	spans(3)
+	exportSpans(1)
+	c.setDown(true)
+	exportSpans(5)
+	c.setDown(false)
+	exportSpans(3)
 	lines := strings.Split(strings.TrimSpace(log.String()), "\n")
 	if len(lines) != 2 || !strings.Contains(lines[0], "spans not exported") || !strings.Contains(lines[1], "spans exported again") || !strings.Contains(lines[1], "lost=5") {
 		t.Errorf("the log says:\n%s", log.String())
@@ -97,17 +97,17 @@ func TestField_surroundings16_oneLine(t *testing.T) {
 }
 
 // Metrics and the log reach a collector, too, and a collector that is away stops nobody.
-func TestField_surroundings16_metricsAndLog(t *testing.T) {
-	c := newCollector(t)
+func TestExport_sendsMetricsAndLogs(t *testing.T) {
+	c := newFakeCollector(t)
 	var output bytes.Buffer
 	level := new(slog.LevelVar)
-	own := NewLogger(&output, level, FormatJSON)
-	config := ExportConfig{Endpoint: c.URL + "/v1/metrics", Source: Source{Node: "us-1"}, Log: own}
+	localLog := NewLogger(&output, level, FormatJSON)
+	config := ExportConfig{Endpoint: c.URL + "/v1/metrics", Source: Source{Node: "us-1"}, Log: localLog}
 	stopMetrics, err := ExportMetrics(t.Context(), config, NewRegistry())
 	if err != nil {
 		t.Fatal(err)
 	}
-	logger, stopLog, err := ExportLog(t.Context(), ExportConfig{Endpoint: c.URL + "/v1/logs", Log: own}, level)
+	logger, stopLog, err := ExportLog(t.Context(), ExportConfig{Endpoint: c.URL + "/v1/logs", Log: localLog}, level)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,12 +127,12 @@ func TestField_surroundings16_metricsAndLog(t *testing.T) {
 	if !strings.Contains(output.String(), "for both") {
 		t.Errorf("our own log has %q", output.String())
 	}
-	c.set(true)
+	c.setDown(true)
 	if stopMetrics, err = ExportMetrics(t.Context(), config, NewRegistry()); err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now()
-	if err := stopMetrics(t.Context()); err != nil || time.Since(began) > 15*time.Second || !strings.Contains(output.String(), "metrics not exported") {
-		t.Errorf("without a collector: %v after %s", err, time.Since(began))
+	start := time.Now()
+	if err := stopMetrics(t.Context()); err != nil || time.Since(start) > 15*time.Second || !strings.Contains(output.String(), "metrics not exported") {
+		t.Errorf("without a collector: %v after %s", err, time.Since(start))
 	}
 }

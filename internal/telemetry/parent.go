@@ -25,7 +25,7 @@ func (t *Tracing) Parent(header http.Header) trace.SpanContext {
 // Continue returns a context whose spans join the trace of a trusted caller.
 func (t *Tracing) Continue(ctx context.Context, parent trace.SpanContext) context.Context {
 	if !t.parentBased {
-		parent = parent.WithTraceFlags(parent.TraceFlags().WithSampled(traceNumber(parent.TraceID()) < t.keep))
+		parent = parent.WithTraceFlags(parent.TraceFlags().WithSampled(traceNumber(parent.TraceID()) < t.threshold))
 	}
 	return trace.ContextWithRemoteSpanContext(ctx, parent)
 }

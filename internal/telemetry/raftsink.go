@@ -113,10 +113,10 @@ func NewRaftSink(reg prometheus.Registerer) *RaftSink {
 func (s *RaftSink) Install() error {
 	// Spelled out, not DefaultConfig: no host name in keys, no runtime
 	// goroutine, timers in milliseconds.
-	if _, err := hashicorp.NewGlobal(&hashicorp.Config{TimerGranularity: time.Millisecond, FilterDefault: true}, raftLibrary{s}); err != nil {
+	if _, err := hashicorp.NewGlobal(&hashicorp.Config{TimerGranularity: time.Millisecond, FilterDefault: true}, hashicorpSink{s}); err != nil {
 		return fmt.Errorf("install raft metrics: %w", err)
 	}
-	if _, err := armon.NewGlobal(&armon.Config{TimerGranularity: time.Millisecond, FilterDefault: true}, storeLibrary{s}); err != nil {
+	if _, err := armon.NewGlobal(&armon.Config{TimerGranularity: time.Millisecond, FilterDefault: true}, armonSink{s}); err != nil {
 		return fmt.Errorf("install log store metrics: %w", err)
 	}
 	return nil
@@ -154,42 +154,42 @@ func appendKey(buf []byte, key []string) []byte {
 	return buf
 }
 
-// raftLibrary is the sink of hashicorp/go-metrics.
-type raftLibrary struct{ s *RaftSink }
+// hashicorpSink is the sink of hashicorp/go-metrics.
+type hashicorpSink struct{ s *RaftSink }
 
-func (l raftLibrary) SetGauge(key []string, v float32)    { l.s.setGauge(key, v) }
-func (l raftLibrary) IncrCounter(key []string, v float32) { l.s.addCounter(key, v) }
-func (l raftLibrary) AddSample(key []string, v float32)   { l.s.addSample(key, v) }
-func (raftLibrary) EmitKey([]string, float32)             {}
+func (l hashicorpSink) SetGauge(key []string, v float32)    { l.s.setGauge(key, v) }
+func (l hashicorpSink) IncrCounter(key []string, v float32) { l.s.addCounter(key, v) }
+func (l hashicorpSink) AddSample(key []string, v float32)   { l.s.addSample(key, v) }
+func (hashicorpSink) EmitKey([]string, float32)             {}
 
-func (l raftLibrary) SetGaugeWithLabels(key []string, v float32, _ []hashicorp.Label) {
+func (l hashicorpSink) SetGaugeWithLabels(key []string, v float32, _ []hashicorp.Label) {
 	l.s.setGauge(key, v)
 }
 
-func (l raftLibrary) IncrCounterWithLabels(key []string, v float32, _ []hashicorp.Label) {
+func (l hashicorpSink) IncrCounterWithLabels(key []string, v float32, _ []hashicorp.Label) {
 	l.s.addCounter(key, v)
 }
 
-func (l raftLibrary) AddSampleWithLabels(key []string, v float32, _ []hashicorp.Label) {
+func (l hashicorpSink) AddSampleWithLabels(key []string, v float32, _ []hashicorp.Label) {
 	l.s.addSample(key, v)
 }
 
-// storeLibrary is the sink of armon/go-metrics.
-type storeLibrary struct{ s *RaftSink }
+// armonSink is the sink of armon/go-metrics.
+type armonSink struct{ s *RaftSink }
 
-func (l storeLibrary) SetGauge(key []string, v float32)    { l.s.setGauge(key, v) }
-func (l storeLibrary) IncrCounter(key []string, v float32) { l.s.addCounter(key, v) }
-func (l storeLibrary) AddSample(key []string, v float32)   { l.s.addSample(key, v) }
-func (storeLibrary) EmitKey([]string, float32)             {}
+func (l armonSink) SetGauge(key []string, v float32)    { l.s.setGauge(key, v) }
+func (l armonSink) IncrCounter(key []string, v float32) { l.s.addCounter(key, v) }
+func (l armonSink) AddSample(key []string, v float32)   { l.s.addSample(key, v) }
+func (armonSink) EmitKey([]string, float32)             {}
 
-func (l storeLibrary) SetGaugeWithLabels(key []string, v float32, _ []armon.Label) {
+func (l armonSink) SetGaugeWithLabels(key []string, v float32, _ []armon.Label) {
 	l.s.setGauge(key, v)
 }
 
-func (l storeLibrary) IncrCounterWithLabels(key []string, v float32, _ []armon.Label) {
+func (l armonSink) IncrCounterWithLabels(key []string, v float32, _ []armon.Label) {
 	l.s.addCounter(key, v)
 }
 
-func (l storeLibrary) AddSampleWithLabels(key []string, v float32, _ []armon.Label) {
+func (l armonSink) AddSampleWithLabels(key []string, v float32, _ []armon.Label) {
 	l.s.addSample(key, v)
 }

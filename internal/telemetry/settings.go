@@ -43,9 +43,9 @@ func Resolve(file FileSettings, getenv func(string) string) Settings {
 		}
 	}
 	s := Settings{
-		Traces:  env.collector("traces", file.Traces),
-		Metrics: env.collector("metrics", file.Metrics),
-		Logs:    env.collector("logs", file.Logs),
+		Traces:  env.collectorURL("traces", file.Traces),
+		Metrics: env.collectorURL("metrics", file.Metrics),
+		Logs:    env.collectorURL("logs", file.Logs),
 		Service: cmp.Or(env.get("OTEL_SERVICE_NAME"), env.attribute("service.name"), defaultService),
 	}
 	sampler := env.sampler(file.Sample)
@@ -85,10 +85,10 @@ func (e *environment) choice(name string, known ...string) string {
 	return value
 }
 
-// collector returns the URL to which a signal is exported, or "".
-func (e *environment) collector(signal, file string) string {
+// collectorURL returns the URL to which a signal is exported, or "".
+func (e *environment) collectorURL(signal, file string) string {
 	if file != "" {
-		return endpoint(file, "/v1/"+signal)
+		return withDefaultPath(file, "/v1/"+signal)
 	}
 	upper := strings.ToUpper(signal)
 	if !e.exportsOTLP("OTEL_" + upper + "_EXPORTER") {
@@ -166,19 +166,19 @@ func (e *environment) sampler(file *float64) sampler {
 	if name == "" {
 		return sampler{ratio: defaultSample, parentBased: true}
 	}
-	chosen := samplers[name]
+	selected := samplers[name]
 	if arg := e.get("OTEL_TRACES_SAMPLER_ARG"); arg != "" && strings.HasSuffix(name, "traceidratio") {
 		if ratio, err := strconv.ParseFloat(arg, 64); err == nil && ratio >= 0 && ratio <= 1 {
-			chosen.ratio = ratio
+			selected.ratio = ratio
 		} else {
 			e.warn("OTEL_TRACES_SAMPLER_ARG is ignored: it must be between 0 and 1")
 		}
 	}
-	return chosen
+	return selected
 }
 
-// endpoint adds the path of a signal to an address that has none.
-func endpoint(address, path string) string {
+// withDefaultPath adds the path of a signal to an address that has none.
+func withDefaultPath(address, path string) string {
 	u, err := url.Parse(address)
 	if err != nil || u.Path != "" && u.Path != "/" {
 		return address

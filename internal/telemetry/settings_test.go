@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// variables returns a getenv for words like SERVICE_NAME=x, which leave out the prefix OTEL_.
-func variables(words string) func(string) string {
+// fakeEnv returns a getenv for words like SERVICE_NAME=x, which leave out the prefix OTEL_.
+func fakeEnv(assignments string) func(string) string {
 	values := make(map[string]string)
-	for word := range strings.FieldsSeq(words) {
-		name, value, _ := strings.Cut(word, "=")
+	for assignment := range strings.FieldsSeq(assignments) {
+		name, value, _ := strings.Cut(assignment, "=")
 		values["OTEL_"+name] = value
 	}
 	return func(name string) string { return values[name] }
@@ -58,7 +58,7 @@ func TestResolve_collectors(t *testing.T) {
 		},
 		"the file wins over disabled": {file: file, variables: baseVariable + "SDK_DISABLED=true", want: [3]string{fileTraces}, warning: "does not stop"},
 	} {
-		s := Resolve(test.file, variables(test.variables))
+		s := Resolve(test.file, fakeEnv(test.variables))
 		if got := [3]string{s.Traces, s.Metrics, s.Logs}; got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
@@ -89,7 +89,7 @@ func TestResolve_sampler(t *testing.T) {
 		{file: new(0.0), variables: "TRACES_SAMPLER=parentbased_always_on"},
 		{file: new(1.0), variables: "TRACES_SAMPLER=always_off", sample: 1},
 	} {
-		s := Resolve(FileSettings{Sample: test.file}, variables(baseVariable+test.variables))
+		s := Resolve(FileSettings{Sample: test.file}, fakeEnv(baseVariable+test.variables))
 		if s.Sample != test.sample || s.ParentBased != test.parentBased || (len(s.Warnings) > 0) != test.warned || s.Traces == "" {
 			t.Errorf("%+v: got %+v", test, s)
 		}
@@ -97,13 +97,13 @@ func TestResolve_sampler(t *testing.T) {
 }
 
 func TestResolve_serviceName(t *testing.T) {
-	for words, want := range map[string]string{
+	for env, want := range map[string]string{
 		"": "domicile",
 		"RESOURCE_ATTRIBUTES=a=b,service.name=s%20o":          "s o",
 		"SERVICE_NAME=sso RESOURCE_ATTRIBUTES=service.name=x": "sso",
 	} {
-		if got := Resolve(FileSettings{}, variables(words)).Service; got != want {
-			t.Errorf("%q: got %q, want %q", words, got, want)
+		if got := Resolve(FileSettings{}, fakeEnv(env)).Service; got != want {
+			t.Errorf("%q: got %q, want %q", env, got, want)
 		}
 	}
 }
@@ -111,8 +111,8 @@ func TestResolve_serviceName(t *testing.T) {
 func FuzzResolve(f *testing.F) {
 	f.Add(baseVariable + "TRACES_SAMPLER=traceidratio TRACES_SAMPLER_ARG=1e-3 RESOURCE_ATTRIBUTES=service.name=%zz")
 	f.Add(tracesVariable + "https://u:p@[::1]:1/a%2Fb?c#d LOGS_EXPORTER=a,otlp")
-	f.Fuzz(func(t *testing.T, words string) {
-		s := Resolve(FileSettings{}, variables(words))
+	f.Fuzz(func(t *testing.T, env string) {
+		s := Resolve(FileSettings{}, fakeEnv(env))
 		if !(s.Sample >= 0 && s.Sample <= 1) || s.Service == "" {
 			t.Fatalf("got %+v", s)
 		}
@@ -123,7 +123,7 @@ func FuzzResolve(f *testing.F) {
 			}
 		}
 		file := FileSettings{Traces: "http://127.0.0.1", Metrics: "http://127.0.0.1", Logs: "http://127.0.0.1", Sample: new(0.5)}
-		with, without := Resolve(file, variables(words)), Resolve(file, nil)
+		with, without := Resolve(file, fakeEnv(env)), Resolve(file, nil)
 		if with.Service, with.Warnings = without.Service, nil; !reflect.DeepEqual(with, without) {
 			t.Fatalf("variables changed %+v to %+v", without, with)
 		}

@@ -12,8 +12,8 @@ import (
 	"go.opentelemetry.io/otel/trace/embedded"
 )
 
-// maxLateAttributes bounds what an unsampled span remembers.
-const maxLateAttributes = 32
+// maxUnsampledAttributes bounds what an unsampled span remembers.
+const maxUnsampledAttributes = 32
 
 // provider and tracer put the sampling decision in front of the SDK, because
 // the SDK allocates a full span for everything that might be exported later.
@@ -50,14 +50,14 @@ func (t *tracer) Start(ctx context.Context, name string, options ...trace.SpanSt
 	sampled := parent.IsSampled()
 	if !parent.IsValid() {
 		ids.TraceID = newTraceID()
-		sampled = traceNumber(ids.TraceID) < t.tracing.keep
+		sampled = traceNumber(ids.TraceID) < t.tracing.threshold
 	}
 	if sampled && t.sdk != nil {
 		ids.TraceFlags = trace.FlagsSampled
 		ctx = context.WithValue(ctx, idsKey{}, ids)
 		return t.sdk.Start(ctx, name, options...)
 	}
-	span := &lateSpan{
+	span := &unsampledSpan{
 		tracer:  t,
 		name:    name,
 		context: trace.NewSpanContext(ids),
@@ -68,9 +68,9 @@ func (t *tracer) Start(ctx context.Context, name string, options ...trace.SpanSt
 	return trace.ContextWithSpan(ctx, span), span
 }
 
-// lateSpan is a span of a trace that is not sampled. It becomes an SDK span at
+// unsampledSpan is a span of a trace that is not sampled. It becomes an SDK span at
 // its end, with its own ids and times, if it ends with an error.
-type lateSpan struct {
+type unsampledSpan struct {
 	embedded.Span
 	tracer  *tracer
 	context trace.SpanContext
@@ -88,7 +88,7 @@ type lateSpan struct {
 }
 
 // End forgets the span, or exports it if it failed.
-func (s *lateSpan) End(options ...trace.SpanEndOption) {
+func (s *unsampledSpan) End(options ...trace.SpanEndOption) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ended {
@@ -114,13 +114,13 @@ func (s *lateSpan) End(options ...trace.SpanEndOption) {
 }
 
 // SpanContext returns the ids of the span; its sampled flag is off.
-func (s *lateSpan) SpanContext() trace.SpanContext { return s.context }
+func (s *unsampledSpan) SpanContext() trace.SpanContext { return s.context }
 
 // IsRecording is false: callers may skip work that only feeds a span.
-func (s *lateSpan) IsRecording() bool { return false }
+func (s *unsampledSpan) IsRecording() bool { return false }
 
 // SetStatus remembers an error, as the SDK would.
-func (s *lateSpan) SetStatus(code codes.Code, reason string) {
+func (s *unsampledSpan) SetStatus(code codes.Code, reason string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch code {
@@ -132,57 +132,57 @@ func (s *lateSpan) SetStatus(code codes.Code, reason string) {
 }
 
 // RecordError remembers the type of the error; its text may name a person.
-func (s *lateSpan) RecordError(err error, _ ...trace.EventOption) {
+func (s *unsampledSpan) RecordError(err error, _ ...trace.EventOption) {
 	if err == nil {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.errorTypes) < maxLateAttributes {
+	if len(s.errorTypes) < maxUnsampledAttributes {
 		s.errorTypes = append(s.errorTypes, fmt.Sprintf("%T", err))
 	}
 }
 
 // SetAttributes remembers up to 32 attributes.
-func (s *lateSpan) SetAttributes(attrs ...attribute.KeyValue) {
+func (s *unsampledSpan) SetAttributes(attrs ...attribute.KeyValue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	room := maxLateAttributes - len(s.attributes)
-	s.attributes = append(s.attributes, attrs[:min(room, len(attrs))]...)
+	remaining := maxUnsampledAttributes - len(s.attributes)
+	s.attributes = append(s.attributes, attrs[:min(remaining, len(attrs))]...)
 }
 
 // SetName renames the span.
-func (s *lateSpan) SetName(name string) {
+func (s *unsampledSpan) SetName(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.name = name
 }
 
 // AddEvent is not kept for a span that is not sampled.
-func (s *lateSpan) AddEvent(string, ...trace.EventOption) {}
+func (s *unsampledSpan) AddEvent(string, ...trace.EventOption) {}
 
 // AddLink is not kept for a span that is not sampled.
-func (s *lateSpan) AddLink(trace.Link) {}
+func (s *unsampledSpan) AddLink(trace.Link) {}
 
 // TracerProvider returns the provider that made the span.
-func (s *lateSpan) TracerProvider() trace.TracerProvider {
+func (s *unsampledSpan) TracerProvider() trace.TracerProvider {
 	return provider{tracing: s.tracer.tracing}
 }
 
-// idsKey carries a trace.SpanContextConfig to givenIDs.
+// idsKey carries a trace.SpanContextConfig to contextIDGenerator.
 type idsKey struct{}
 
-// givenIDs lets the SDK use the ids that the tracer decided on.
-type givenIDs struct{}
+// contextIDGenerator lets the SDK use the ids that the tracer decided on.
+type contextIDGenerator struct{}
 
-func (givenIDs) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
+func (contextIDGenerator) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
 	if ids, ok := ctx.Value(idsKey{}).(trace.SpanContextConfig); ok {
 		return ids.TraceID, ids.SpanID
 	}
 	return newTraceID(), newSpanID()
 }
 
-func (givenIDs) NewSpanID(ctx context.Context, id trace.TraceID) trace.SpanID {
+func (contextIDGenerator) NewSpanID(ctx context.Context, id trace.TraceID) trace.SpanID {
 	if ids, ok := ctx.Value(idsKey{}).(trace.SpanContextConfig); ok && ids.TraceID == id {
 		return ids.SpanID
 	}

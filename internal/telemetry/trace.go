@@ -38,28 +38,28 @@ type TraceConfig struct {
 type Tracing struct {
 	provider    *sdktrace.TracerProvider // nil: nothing is exported
 	file        *os.File
-	keep        uint64
+	threshold   uint64
 	parentBased bool
 	log         *slog.Logger
 }
 
-// How long a collector may be down, as during a restart, before spans are dropped. They wait in a queue of maxWaiting; when it is full,
+// How long a collector may be down, as during a restart, before spans are dropped. They wait in a queue of maxQueuedSpans; when it is full,
 // new ones are dropped.
 const (
-	tryPatience = 10 * time.Second // for one try
-	retryFirst  = time.Second      // pause before the second try
-	retryMost   = 10 * time.Second // pause between later ones
-	retryFor    = time.Minute      // from the first try to the last
-	maxWaiting  = 8192
+	attemptTimeout    = 10 * time.Second // for one try
+	initialRetryDelay = time.Second      // pause before the second try
+	maxRetryDelay     = 10 * time.Second // pause between later ones
+	maxRetryTime      = time.Minute      // from the first try to the last
+	maxQueuedSpans    = 8192
 
-	// exportPatience covers all tries, so that it never cuts one short. Pauses can be up to 50 % longer.
-	exportPatience = retryFor + 2*retryMost + tryPatience
+	// exportTimeout covers all tries, so that it never cuts one short. Pauses can be up to 50 % longer.
+	exportTimeout = maxRetryTime + 2*maxRetryDelay + attemptTimeout
 )
 
 // NewTracing builds the pipeline. The context bounds the set-up of the
 // exporter only. Call Shutdown at the end.
 func NewTracing(ctx context.Context, cfg TraceConfig) (*Tracing, error) {
-	t := &Tracing{keep: ratioBound(cfg.Sample), parentBased: cfg.ParentBased, log: cfg.Log}
+	t := &Tracing{threshold: samplingThreshold(cfg.Sample), parentBased: cfg.ParentBased, log: cfg.Log}
 	if t.log == nil {
 		t.log = slog.New(slog.DiscardHandler)
 	}
@@ -67,7 +67,7 @@ func NewTracing(ctx context.Context, cfg TraceConfig) (*Tracing, error) {
 	if err != nil {
 		return nil, err
 	}
-	exporter, err := t.exporter(ctx, cfg, collector)
+	exporter, err := t.newExporter(ctx, cfg, collector)
 	if err != nil {
 		return nil, err
 	}
@@ -76,18 +76,18 @@ func NewTracing(ctx context.Context, cfg TraceConfig) (*Tracing, error) {
 	}
 	t.provider = sdktrace.NewTracerProvider(
 		sdktrace.WithSampler(sdktrace.AlwaysSample()), // tracer.Start decided already
-		sdktrace.WithIDGenerator(givenIDs{}),
+		sdktrace.WithIDGenerator(contextIDGenerator{}),
 		sdktrace.WithResource(cfg.Source.resource()),
-		sdktrace.WithBatcher(&scrubber{next: exporter, collector: collector, fault: faults{what: "spans", log: t.log}},
+		sdktrace.WithBatcher(&scrubber{next: exporter, collector: collector, failures: failureLog{subject: "spans", log: t.log}},
 			sdktrace.WithBatchTimeout(time.Second),
-			sdktrace.WithExportTimeout(exportPatience),
-			sdktrace.WithMaxQueueSize(maxWaiting),
+			sdktrace.WithExportTimeout(exportTimeout),
+			sdktrace.WithMaxQueueSize(maxQueuedSpans),
 		),
 	)
 	return t, nil
 }
 
-func (t *Tracing) exporter(ctx context.Context, cfg TraceConfig, collector egress.Collector) (sdktrace.SpanExporter, error) {
+func (t *Tracing) newExporter(ctx context.Context, cfg TraceConfig, collector egress.Collector) (sdktrace.SpanExporter, error) {
 	if cfg.File != "" {
 		f, err := os.OpenFile(cfg.File, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 		if err != nil {
@@ -102,9 +102,9 @@ func (t *Tracing) exporter(ctx context.Context, cfg TraceConfig, collector egres
 	exporter, err := otlptracehttp.New(ctx,
 		otlptracehttp.WithEndpointURL(cfg.Endpoint),
 		otlptracehttp.WithProxy(collector.Proxy),
-		otlptracehttp.WithTimeout(tryPatience),
+		otlptracehttp.WithTimeout(attemptTimeout),
 		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{
-			Enabled: true, InitialInterval: retryFirst, MaxInterval: retryMost, MaxElapsedTime: retryFor,
+			Enabled: true, InitialInterval: initialRetryDelay, MaxInterval: maxRetryDelay, MaxElapsedTime: maxRetryTime,
 		}),
 	)
 	if err != nil {
@@ -148,8 +148,8 @@ func (t *Tracing) Shutdown(ctx context.Context) error {
 	return err
 }
 
-// ratioBound maps a fraction to a bound on traceNumber: numbers below it are in.
-func ratioBound(fraction float64) uint64 {
+// samplingThreshold maps a fraction to a bound on traceNumber: numbers below it are in.
+func samplingThreshold(fraction float64) uint64 {
 	switch {
 	case fraction >= 1:
 		return 1 << 63

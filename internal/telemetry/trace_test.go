@@ -82,13 +82,13 @@ func TestTracing_sampled(t *testing.T) {
 func TestTracing_unsampledErrorIsExported(t *testing.T) {
 	tracing, read := openTracing(t, 0)
 	ctx, root := tracing.Tracer("httpapi").Start(t.Context(), "root")
-	_, fine := tracing.Tracer("scim").Start(ctx, "fine")
-	fine.SetAttributes(attribute.Bool("x", true))
-	fine.End()
-	_, healed := tracing.Tracer("scim").Start(ctx, "healed")
-	healed.SetStatus(codes.Error, "x")
-	healed.SetStatus(codes.Ok, "")
-	healed.End()
+	_, succeeded := tracing.Tracer("scim").Start(ctx, "fine")
+	succeeded.SetAttributes(attribute.Bool("x", true))
+	succeeded.End()
+	_, recovered := tracing.Tracer("scim").Start(ctx, "healed")
+	recovered.SetStatus(codes.Error, "x")
+	recovered.SetStatus(codes.Ok, "")
+	recovered.End()
 	ctx2, bad := tracing.Tracer("cluster").Start(ctx, "bad", trace.WithAttributes(attribute.String("a", "start")))
 	bad.SetAttributes(attribute.String("b", "late"))
 	bad.RecordError(errors.New("for ada@acme.example"))
@@ -96,9 +96,9 @@ func TestTracing_unsampledErrorIsExported(t *testing.T) {
 	bad.SetName("renamed")
 	bad.End()
 	bad.End()
-	_, below := tracing.Tracer("cluster").Start(ctx2, "below", trace.WithNewRoot())
-	below.SetStatus(codes.Error, "x")
-	below.End()
+	_, newRoot := tracing.Tracer("cluster").Start(ctx2, "below", trace.WithNewRoot())
+	newRoot.SetStatus(codes.Error, "x")
+	newRoot.End()
 	root.End()
 	if root.SpanContext().IsSampled() || root.IsRecording() {
 		t.Error("root is sampled")
@@ -116,8 +116,8 @@ func TestTracing_unsampledErrorIsExported(t *testing.T) {
 	if !got.Error || got.Reason != "no_leader" || got.Attributes["a"] != "start" || got.Attributes["b"] != "late" || len(got.Events) != 1 {
 		t.Errorf("span %+v", got)
 	}
-	if free := spans["below"]; free.ParentID != "" || free.TraceID == got.TraceID {
-		t.Errorf("new root %+v", free)
+	if detached := spans["below"]; detached.ParentID != "" || detached.TraceID == got.TraceID {
+		t.Errorf("new root %+v", detached)
 	}
 }
 
@@ -140,7 +140,7 @@ func TestTracing_ratio(t *testing.T) {
 	}
 }
 
-func TestTracing_nowhere(t *testing.T) {
+func TestTracing_generatesIDsWithoutExporter(t *testing.T) {
 	tracing, err := NewTracing(t.Context(), TraceConfig{Sample: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -156,7 +156,7 @@ func TestTracing_nowhere(t *testing.T) {
 	}
 }
 
-func TestTracing_collector(t *testing.T) {
+func TestTracing_exportsToCollector(t *testing.T) {
 	var received atomic.Pointer[[]byte]
 	var status atomic.Int32
 	status.Store(200)
@@ -201,8 +201,8 @@ func TestTracing_collector(t *testing.T) {
 	}
 }
 
-// TestSampledSpanScrubbed is the SDK's own RecordError, which keeps the text.
-func TestSampledSpanScrubbed(t *testing.T) {
+// TestTracing_scrubsErrorsFromSampledSpans is the SDK's own RecordError, which keeps the text.
+func TestTracing_scrubsErrorsFromSampledSpans(t *testing.T) {
 	var body atomic.Pointer[[]byte]
 	collector := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		b, _ := io.ReadAll(r.Body)
@@ -231,11 +231,11 @@ func TestNewTracing_badFile(t *testing.T) {
 }
 
 // A collector that is restarted loses no spans: they are sent again.
-func TestTracing_collectorComesBack(t *testing.T) {
-	var asked atomic.Int32
+func TestTracing_retriesUntilCollectorRecovers(t *testing.T) {
+	var attempts atomic.Int32
 	got := make(chan []byte, 1)
 	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if asked.Add(1) == 1 {
+		if attempts.Add(1) == 1 {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
@@ -258,15 +258,15 @@ func TestTracing_collectorComesBack(t *testing.T) {
 			t.Errorf("the collector got %q", body)
 		}
 	default:
-		t.Errorf("the span was given up after %d tries", asked.Load())
+		t.Errorf("the span was given up after %d tries", attempts.Load())
 	}
 }
 
 // A node that stops while the collector is away stops well, and says what it lost.
 func TestTracing_shutdownWithoutCollector(t *testing.T) {
-	asked := make(chan struct{}, 100)
+	requests := make(chan struct{}, 100)
 	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		asked <- struct{}{}
+		requests <- struct{}{}
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}))
 	t.Cleanup(collector.Close)
@@ -280,7 +280,7 @@ func TestTracing_shutdownWithoutCollector(t *testing.T) {
 	_, span := tracing.Tracer("x").Start(t.Context(), "late")
 	span.End()
 	ctx, cancel := context.WithCancel(t.Context())
-	go func() { <-asked; cancel() }()
+	go func() { <-requests; cancel() }()
 	if err := tracing.Shutdown(ctx); err != nil {
 		t.Error(err)
 	}

@@ -28,15 +28,15 @@ type WriterConfig struct {
 // sink falls behind by more than the buffer, whole lines are dropped and
 // counted. Safe for concurrent use.
 type BufferedWriter struct {
-	sink    io.Writer
-	limit   int
-	every   time.Duration
-	dropped atomic.Uint64
+	sink     io.Writer
+	limit    int
+	interval time.Duration
+	dropped  atomic.Uint64
 
-	wake  chan struct{} // the buffer is no longer empty
-	hurry chan struct{} // flush without waiting out the interval
-	stop  chan struct{}
-	done  chan struct{}
+	wake     chan struct{} // the buffer is no longer empty
+	flushNow chan struct{} // flush without waiting out the interval
+	stop     chan struct{}
+	done     chan struct{}
 
 	mu      sync.Mutex
 	pending []byte // guarded by mu
@@ -57,13 +57,13 @@ func NewBufferedWriter(sink io.Writer, cfg WriterConfig) *BufferedWriter {
 		cfg.FlushEvery = defaultFlushEvery
 	}
 	w := &BufferedWriter{
-		sink:  sink,
-		limit: cfg.Bytes,
-		every: min(cfg.FlushEvery, maxFlushEvery),
-		wake:  make(chan struct{}, 1),
-		hurry: make(chan struct{}, 1),
-		stop:  make(chan struct{}),
-		done:  make(chan struct{}),
+		sink:     sink,
+		limit:    cfg.Bytes,
+		interval: min(cfg.FlushEvery, maxFlushEvery),
+		wake:     make(chan struct{}, 1),
+		flushNow: make(chan struct{}, 1),
+		stop:     make(chan struct{}),
+		done:     make(chan struct{}),
 	}
 	go w.run()
 	return w
@@ -80,19 +80,19 @@ func (w *BufferedWriter) Write(line []byte) (int, error) {
 	if len(w.pending)+len(line) > w.limit {
 		w.mu.Unlock()
 		w.dropped.Add(1)
-		signal(w.hurry)
+		trySignal(w.flushNow)
 		return len(line), nil
 	}
-	first := len(w.pending) == 0
+	wasEmpty := len(w.pending) == 0
 	w.pending = append(w.pending, line...)
-	half := len(w.pending) > w.limit/2
+	halfFull := len(w.pending) > w.limit/2
 	w.mu.Unlock()
 
-	if first {
-		signal(w.wake)
+	if wasEmpty {
+		trySignal(w.wake)
 	}
-	if half {
-		signal(w.hurry)
+	if halfFull {
+		trySignal(w.flushNow)
 	}
 	return len(line), nil
 }
@@ -125,10 +125,10 @@ func (w *BufferedWriter) Flush() error {
 // Later writes fail. It does not close the sink.
 func (w *BufferedWriter) Close() error {
 	w.mu.Lock()
-	already := w.closed
+	wasClosed := w.closed
 	w.closed = true
 	w.mu.Unlock()
-	if !already {
+	if !wasClosed {
 		close(w.stop)
 	}
 	<-w.done
@@ -143,20 +143,20 @@ func (w *BufferedWriter) run() {
 			return
 		case <-w.wake:
 		}
-		wait := time.NewTimer(w.every)
+		timer := time.NewTimer(w.interval)
 		select {
 		case <-w.stop:
-			wait.Stop()
+			timer.Stop()
 			return
-		case <-w.hurry:
-		case <-wait.C:
+		case <-w.flushNow:
+		case <-timer.C:
 		}
-		wait.Stop()
+		timer.Stop()
 		_ = w.Flush() // kept in w.err and returned by Close
 	}
 }
 
-func signal(c chan struct{}) {
+func trySignal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

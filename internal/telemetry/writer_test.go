@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// sink is a destination that can be held up and told to fail.
-type sink struct {
+// fakeSink is a destination that can be held up and told to fail.
+type fakeSink struct {
 	mu   sync.Mutex
 	buf  bytes.Buffer
 	gate chan struct{} // nil: never held up
 	err  error
 }
 
-func (s *sink) Write(p []byte) (int, error) {
+func (s *fakeSink) Write(p []byte) (int, error) {
 	if s.gate != nil {
 		<-s.gate
 	}
@@ -30,26 +30,26 @@ func (s *sink) Write(p []byte) (int, error) {
 	return s.buf.Write(p)
 }
 
-func (s *sink) String() string {
+func (s *fakeSink) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.buf.String()
 }
 
 // eventually polls until ok or 5 s have passed.
-func eventually(t *testing.T, what string, ok func() bool) {
+func eventually(t *testing.T, description string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(5 * time.Second)
 	for !ok() {
 		if time.Now().After(deadline) {
-			t.Fatalf("not in time: %s", what)
+			t.Fatalf("not in time: %s", description)
 		}
 		time.Sleep(time.Millisecond)
 	}
 }
 
-func TestBufferedWriter_flushesByItself(t *testing.T) {
-	var s sink
+func TestBufferedWriter_flushesPeriodically(t *testing.T) {
+	var s fakeSink
 	w := NewBufferedWriter(&s, WriterConfig{FlushEvery: 5 * time.Millisecond})
 	defer w.Close()
 	for i := range 3 {
@@ -59,8 +59,8 @@ func TestBufferedWriter_flushesByItself(t *testing.T) {
 	}
 }
 
-func TestBufferedWriter_halfFullDoesNotWait(t *testing.T) {
-	var s sink
+func TestBufferedWriter_flushesEarlyWhenHalfFull(t *testing.T) {
+	var s fakeSink
 	w := NewBufferedWriter(&s, WriterConfig{Bytes: 100, FlushEvery: time.Second})
 	defer w.Close()
 	begin := time.Now()
@@ -72,7 +72,7 @@ func TestBufferedWriter_halfFullDoesNotWait(t *testing.T) {
 }
 
 func TestBufferedWriter_dropsWholeLines(t *testing.T) {
-	s := sink{gate: make(chan struct{})}
+	s := fakeSink{gate: make(chan struct{})}
 	w := NewBufferedWriter(&s, WriterConfig{Bytes: 100, FlushEvery: time.Millisecond})
 	line := strings.Repeat("x", 29) + "\n"
 	for range 50 {
@@ -87,14 +87,14 @@ func TestBufferedWriter_dropsWholeLines(t *testing.T) {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	kept := strings.Count(s.String(), line)
-	if uint64(kept)+w.Dropped() != 50 || len(s.String()) != kept*len(line) {
-		t.Errorf("kept %d, dropped %d, %d bytes", kept, w.Dropped(), len(s.String()))
+	written := strings.Count(s.String(), line)
+	if uint64(written)+w.Dropped() != 50 || len(s.String()) != written*len(line) {
+		t.Errorf("kept %d, dropped %d, %d bytes", written, w.Dropped(), len(s.String()))
 	}
 }
 
 func TestBufferedWriter_close(t *testing.T) {
-	var s sink
+	var s fakeSink
 	w := NewBufferedWriter(&s, WriterConfig{FlushEvery: time.Second})
 	fmt.Fprint(w, "last words\n")
 	if err := w.Close(); err != nil {
@@ -113,7 +113,7 @@ func TestBufferedWriter_close(t *testing.T) {
 
 func TestBufferedWriter_sinkError(t *testing.T) {
 	broken := errors.New("disk full")
-	w := NewBufferedWriter(&sink{err: broken}, WriterConfig{})
+	w := NewBufferedWriter(&fakeSink{err: broken}, WriterConfig{})
 	fmt.Fprint(w, "line\n")
 	if err := w.Close(); !errors.Is(err, broken) {
 		t.Errorf("close = %v", err)
@@ -121,7 +121,7 @@ func TestBufferedWriter_sinkError(t *testing.T) {
 }
 
 func TestBufferedWriter_concurrent(t *testing.T) {
-	var s sink
+	var s fakeSink
 	w := NewBufferedWriter(&s, WriterConfig{FlushEvery: time.Millisecond})
 	var writers sync.WaitGroup
 	for i := range 8 {

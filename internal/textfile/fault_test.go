@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestField_typed05_brokenJSON: people learn where to look, and for what.
-func TestField_typed05_brokenJSON(t *testing.T) {
+// TestCheckJSON_explainsSyntaxErrors: people learn where to look, and for what.
+func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"{\n  \"mode\": \"auto\"\n  \"roles\": []\n}": `is no JSON at line 3, column 3: it needs a comma or } behind the value before it`,
 		"{\"a\": [1 2]}":         `line 1, column 10: it needs a comma or ] behind`,
@@ -40,7 +40,7 @@ func TestField_typed05_brokenJSON(t *testing.T) {
 	}
 }
 
-func TestField_typed05_blanksInYAML(t *testing.T) {
+func TestExplainYAML_pointsOutInvisibleCharacters(t *testing.T) {
 	broken := errors.New("broken")
 	for text, want := range map[string]string{
 		"a: b\nlisten:\u00a0x:1":         "broken; line 2 has a no-break space (U+00A0) where YAML needs a space",
@@ -62,14 +62,14 @@ func TestField_typed05_blanksInYAML(t *testing.T) {
 	}
 }
 
-func TestLine(t *testing.T) {
+func TestSingleLine(t *testing.T) {
 	for text, want := range map[string]string{"dom_us_x\r\n": "dom_us_x", "\u200b a\u00a0\n\n": "a", "": "", "a b": "a b"} {
-		if got, err := Line([]byte(text)); err != nil || got != want {
+		if got, err := SingleLine([]byte(text)); err != nil || got != want {
 			t.Errorf("%q became %q, %v", text, got, err)
 		}
 	}
 	for text, want := range map[string]string{"a\nb\n": "has 2 lines", "a\u200bb": "has an invisible character (U+200B)", "a\tb": "has a tab", "a\x1bb": "(U+001B)"} {
-		if got, err := Line([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+		if got, err := SingleLine([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q became %q, %v", text, got, err)
 		}
 	}

@@ -29,7 +29,7 @@ func ReadPrivate(path string) ([]byte, error) {
 }
 
 // read checks the mode of the open file, so that it cannot change between the check and the read.
-func read(path string, allowed func(fs.FileMode) error) ([]byte, error) {
+func read(path string, checkMode func(fs.FileMode) error) ([]byte, error) {
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrPermission) {
 		return nil, fmt.Errorf("%w for user %d, who runs this", err, os.Geteuid())
@@ -42,14 +42,14 @@ func read(path string, allowed func(fs.FileMode) error) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := allowed(info.Mode().Perm()); err != nil {
+	if err := checkMode(info.Mode().Perm()); err != nil {
 		return nil, err
 	}
-	return From(file, path)
+	return ReadFrom(file, path)
 }
 
-// From reads a text from a stream, such as standard input; name is for errors.
-func From(in io.Reader, name string) ([]byte, error) {
+// ReadFrom reads a text from a stream, such as standard input; name is for errors.
+func ReadFrom(in io.Reader, name string) ([]byte, error) {
 	raw, err := io.ReadAll(io.LimitReader(in, MaxSize+1))
 	if err != nil {
 		return nil, err
@@ -64,10 +64,10 @@ func From(in io.Reader, name string) ([]byte, error) {
 	return text, nil
 }
 
-// ReadOr is Read, and From standard input where the path is "-".
-func ReadOr(path string, stdin io.Reader) ([]byte, error) {
+// ReadFileOrStdin is Read, and From standard input where the path is "-".
+func ReadFileOrStdin(path string, stdin io.Reader) ([]byte, error) {
 	if path == "-" {
-		return From(stdin, "standard input")
+		return ReadFrom(stdin, "standard input")
 	}
 	return Read(path)
 }
@@ -81,14 +81,14 @@ func Decode(raw []byte) ([]byte, error) {
 	if text, marked := bytes.CutPrefix(raw, []byte("\xEF\xBB\xBF")); marked {
 		raw = text
 	} else if text, marked := bytes.CutPrefix(raw, []byte("\xFF\xFE")); marked {
-		return decode16(text, binary.LittleEndian)
+		return decodeUTF16(text, binary.LittleEndian)
 	} else if text, marked := bytes.CutPrefix(raw, []byte("\xFE\xFF")); marked {
-		return decode16(text, binary.BigEndian)
+		return decodeUTF16(text, binary.BigEndian)
 	}
-	return text(raw)
+	return normalize(raw)
 }
 
-func decode16(raw []byte, order binary.ByteOrder) ([]byte, error) {
+func decodeUTF16(raw []byte, order binary.ByteOrder) ([]byte, error) {
 	if len(raw)%2 != 0 {
 		return nil, errUTF16
 	}
@@ -105,10 +105,10 @@ func decode16(raw []byte, order binary.ByteOrder) ([]byte, error) {
 		}
 		decoded = utf8.AppendRune(decoded, r)
 	}
-	return text(decoded)
+	return normalize(decoded)
 }
 
-func text(decoded []byte) ([]byte, error) {
+func normalize(decoded []byte) ([]byte, error) {
 	if bytes.IndexByte(decoded, 0) >= 0 {
 		return nil, errors.New("is no text that can be read here: save it as UTF-8")
 	}

@@ -11,8 +11,8 @@ import (
 	"unicode/utf16"
 )
 
-// utf16Of is how editors save a text as "Unicode": with a mark, two bytes a unit.
-func utf16Of(s string, low, high int) []byte {
+// encodeUTF16 is how editors save a text as "Unicode": with a mark, two bytes a unit.
+func encodeUTF16(s string, low, high int) []byte {
 	var raw []byte
 	for _, unit := range utf16.Encode([]rune("\uFEFF" + s)) {
 		raw = append(raw, byte(unit>>low), byte(unit>>high))
@@ -21,11 +21,11 @@ func utf16Of(s string, low, high int) []byte {
 }
 
 func TestDecode(t *testing.T) {
-	const said = "name: Zoë 😀\r\n"
+	const want = "name: Zoë 😀\r\n"
 	for name, raw := range map[string][]byte{
-		"plain": []byte(said), "UTF-8 with a mark": []byte("\uFEFF" + said), "UTF-16 LE": utf16Of(said, 0, 8), "UTF-16 BE": utf16Of(said, 8, 0),
+		"plain": []byte(want), "UTF-8 with a mark": []byte("\uFEFF" + want), "UTF-16 LE": encodeUTF16(want, 0, 8), "UTF-16 BE": encodeUTF16(want, 8, 0),
 	} {
-		if got, err := Decode(raw); err != nil || string(got) != said {
+		if got, err := Decode(raw); err != nil || string(got) != want {
 			t.Errorf("%s is read as %q, %v", name, got, err)
 		}
 	}
@@ -36,7 +36,7 @@ func TestDecode(t *testing.T) {
 		t.Errorf("old line ends became %q, %v", got, err)
 	}
 	for name, raw := range map[string][]byte{
-		"without a mark": utf16Of(said, 0, 8)[2:], "UTF-32": []byte("\xFF\xFE\x00\x00a\x00\x00\x00"), "cut off": []byte("\xFF\xFEa"),
+		"without a mark": encodeUTF16(want, 0, 8)[2:], "UTF-32": []byte("\xFF\xFE\x00\x00a\x00\x00\x00"), "cut off": []byte("\xFF\xFEa"),
 		"half a pair": []byte("\xFE\xFF\xD8\x00"), "two first halves": []byte("\xFE\xFF\xD8\x00\xD8\x00"),
 	} {
 		if got, err := Decode(raw); err == nil || !strings.Contains(err.Error(), "save it as UTF-8") {

@@ -13,8 +13,8 @@ type LeaveApplication struct {
 
 func (LeaveApplication) template() string { return "leave.html" }
 
-// WhoGoesOn asks which account to use, because an application expects somebody other than the signed-in person.
-type WhoGoesOn struct {
+// ChooseAccount asks which account to use, because an application expects somebody other than the signed-in person.
+type ChooseAccount struct {
 	Frame
 	Application  string // its name
 	Expected     string // the address that it expects; empty: it named none
@@ -27,4 +27,4 @@ type WhoGoesOn struct {
 	Back         string // the way back to the application, without a sign-in
 }
 
-func (WhoGoesOn) template() string { return "who.html" }
+func (ChooseAccount) template() string { return "who.html" }

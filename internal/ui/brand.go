@@ -28,9 +28,9 @@ type Brand struct {
 	assets assets
 }
 
-// Choices are the operator's settings for a brand. Empty ones default to Domicile's for a region, and to the region's for an
+// BrandSettings are the operator's settings for a brand. Empty ones default to Domicile's for a region, and to the region's for an
 // organization.
-type Choices struct {
+type BrandSettings struct {
 	Name    string
 	Color   string // "#1f6153"
 	Support string // https: or mailto:
@@ -45,29 +45,29 @@ const BrandsRoot = StaticRoot + "brands/"
 
 const maxBrandName = 60 // characters
 
-// ChoiceError says what is wrong with one of the choices.
-type ChoiceError struct {
+// BrandError says what is wrong with one of the choices.
+type BrandError struct {
 	Field   string // as the configuration and the API call it
 	message message.Message
 }
 
 // Error implements error.
-func (e *ChoiceError) Error() string { return e.message.String() }
+func (e *BrandError) Error() string { return e.message.String() }
 
 // Message returns the error for translation.
-func (e *ChoiceError) Message() message.Message { return e.message }
+func (e *BrandError) Message() message.Message { return e.message }
 
-func wrong(field, format string, values ...any) error {
-	return &ChoiceError{field, message.New(format, values...)}
+func newBrandError(field, format string, values ...any) error {
+	return &BrandError{field, message.New(format, values...)}
 }
 
-// NewBrand makes the brand of a region, or returns a *ChoiceError.
-func NewBrand(c Choices) (*Brand, error) { return Domicile.with(c, StaticRoot) }
+// NewBrand makes the brand of a region, or returns a *BrandError.
+func NewBrand(c BrandSettings) (*Brand, error) { return Domicile.withSettings(c, StaticRoot) }
 
-// For returns the brand of one of the region's organizations, by its id and name. Name and logo go together, so that a customer's name
+// ForOrganization returns the brand of one of the region's organizations, by its id and name. Name and logo go together, so that a customer's name
 // never appears beside the operator's logo.
-func (b *Brand) For(id, name string, c Choices) *Brand {
-	own, err := b.with(c, BrandsRoot+url.PathEscape(id)+"/")
+func (b *Brand) ForOrganization(id, name string, c BrandSettings) *Brand {
+	own, err := b.withSettings(c, BrandsRoot+url.PathEscape(id)+"/")
 	if err != nil { // an archive may contain invalid values
 		return b
 	}
@@ -82,22 +82,22 @@ func (b *Brand) For(id, name string, c Choices) *Brand {
 	return own
 }
 
-// with returns the brand with what was chosen. The assets that this adds are below root.
-func (b Brand) with(c Choices, root string) (*Brand, error) {
+// withSettings returns the brand with what was chosen. The assets that this adds are below root.
+func (b Brand) withSettings(c BrandSettings, root string) (*Brand, error) {
 	b.assets = newAssets(root)
 	if utf8.RuneCountInString(c.Name) > maxBrandName || strings.TrimSpace(c.Name) != c.Name || strings.ContainsFunc(c.Name, unicode.IsControl) {
-		return nil, wrong("name", "name must be one line of at most %d characters", maxBrandName)
+		return nil, newBrandError("name", "name must be one line of at most %d characters", maxBrandName)
 	}
 	if u, err := url.Parse(c.Support); c.Support != "" && (err != nil || !(u.Scheme == "https" && u.Host != "" || u.Scheme == "mailto" && u.Opaque != "")) {
-		return nil, wrong("support_url", "%s must be an https or e-mail address", message.Field("support_url"))
+		return nil, newBrandError("support_url", "%s must be an https or e-mail address", message.Field("support_url"))
 	}
 	b.Name, b.Support = cmp.Or(c.Name, b.Name), cmp.Or(c.Support, b.Support)
 	if c.Color != "" {
-		chosen, ok := parseColor(c.Color)
+		parsed, ok := parseColor(c.Color)
 		if !ok {
-			return nil, wrong("color", "color %q must be like #1f6153", c.Color)
+			return nil, newBrandError("color", "color %q must be like #1f6153", c.Color)
 		}
-		b.Color, b.OnColor, b.Sheet = c.Color, chosen.text().String(), b.assets.add("brand.css", sheetOf(chosen))
+		b.Color, b.OnColor, b.Sheet = c.Color, parsed.textColor().String(), b.assets.add("brand.css", brandStyleSheet(parsed))
 	}
 	if c.Logo != "" {
 		var err error
@@ -116,8 +116,8 @@ func (b *Brand) Asset(name string) (Asset, bool) {
 	return asset, ok
 }
 
-// Branded returns a copy of a page that shows a brand. Every page has a Frame.
-func Branded(page Page, b *Brand) Page {
+// WithBrand returns a copy of a page that shows a brand. Every page has a Frame.
+func WithBrand(page Page, b *Brand) Page {
 	branded := reflect.New(reflect.TypeOf(page)).Elem()
 	branded.Set(reflect.ValueOf(page))
 	branded.FieldByName("Frame").Addr().Interface().(*Frame).Brand = b

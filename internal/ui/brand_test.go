@@ -6,39 +6,39 @@ import (
 	"testing"
 )
 
-func TestNewBrand_refuses(t *testing.T) {
+func TestNewBrand_rejectsInvalidSettings(t *testing.T) {
 	for name, c := range map[string]struct {
-		Choices
+		BrandSettings
 		want string
 	}{
-		"long name":       {Choices{Name: strings.Repeat("é", maxBrandName+1)}, "name must"},
-		"name of two":     {Choices{Name: "Acme\r\nBcc: x@y.example"}, "name must"},
-		"colour by name":  {Choices{Color: "red"}, "color"},
-		"colour and more": {Choices{Color: "#1f6153;}"}, "color"},
-		"script":          {Choices{Support: "javascript:alert(1)"}, "support_url"},
-		"plain http":      {Choices{Support: "http://help.example"}, "support_url"},
-		"GIF":             {Choices{Logo: "GIF89a"}, "logo is not"},
+		"long name":       {BrandSettings{Name: strings.Repeat("é", maxBrandName+1)}, "name must"},
+		"name of two":     {BrandSettings{Name: "Acme\r\nBcc: x@y.example"}, "name must"},
+		"colour by name":  {BrandSettings{Color: "red"}, "color"},
+		"colour and more": {BrandSettings{Color: "#1f6153;}"}, "color"},
+		"script":          {BrandSettings{Support: "javascript:alert(1)"}, "support_url"},
+		"plain http":      {BrandSettings{Support: "http://help.example"}, "support_url"},
+		"GIF":             {BrandSettings{Logo: "GIF89a"}, "logo is not"},
 	} {
-		if _, err := NewBrand(c.Choices); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := NewBrand(c.BrandSettings); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}
 }
 
 // Pages show what was chosen, as assets of ours.
-func TestNewBrand_isShown(t *testing.T) {
-	for _, logo := range []string{picture(t, 8), `<?xml version="1.0"?><!-- us --><svg xmlns="http://www.w3.org/2000/svg"/>`} {
-		b, err := NewBrand(Choices{Name: `<b>Acme</b> & "Sons"`, Color: "#7a1fa2", Support: "mailto:help@acme.example", Logo: logo})
+func TestNewBrand_appearsOnPages(t *testing.T) {
+	for _, logo := range []string{newPNG(t, 8), `<?xml version="1.0"?><!-- us --><svg xmlns="http://www.w3.org/2000/svg"/>`} {
+		b, err := NewBrand(BrandSettings{Name: `<b>Acme</b> & "Sons"`, Color: "#7a1fa2", Support: "mailto:help@acme.example", Logo: logo})
 		if err != nil {
 			t.Fatal(err)
 		}
-		var shown bytes.Buffer
-		if err := New().Render(&shown, New().Languages()[0], Message{Frame: Frame{Brand: b}}); err != nil {
+		var out bytes.Buffer
+		if err := New().Render(&out, New().Languages()[0], Message{Frame: Frame{Brand: b}}); err != nil {
 			t.Fatal(err)
 		}
 		for _, want := range []string{`src="` + b.Mark, `href="` + b.Sheet, "&lt;b&gt;Acme&lt;/b&gt; &amp; &#34;Sons&#34;", `href="mailto:help@acme.example"`} {
-			if !strings.Contains(shown.String(), want) {
-				t.Errorf("no %s in\n%s", want, shown.String())
+			if !strings.Contains(out.String(), want) {
+				t.Errorf("no %s in\n%s", want, out.String())
 			}
 		}
 		for _, address := range []string{b.Mark, b.Sheet} {
@@ -50,27 +50,27 @@ func TestNewBrand_isShown(t *testing.T) {
 }
 
 // An organization has the region's colour and help unless it has its own, and never half of the region's name and logo.
-func TestBrand_For(t *testing.T) {
-	region, err := NewBrand(Choices{Name: "Harbour", Color: "#7a1fa2", Support: "https://harbour.example/help", Logo: picture(t, 8)})
+func TestBrand_organizationInheritsFromRegion(t *testing.T) {
+	region, err := NewBrand(BrandSettings{Name: "Harbour", Color: "#7a1fa2", Support: "https://harbour.example/help", Logo: newPNG(t, 8)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {
-		Choices
-		has, not []string
+		BrandSettings
+		want, unwanted []string
 	}{
-		"colour":  {Choices{Color: "#ffcc00"}, []string{"<span>Harbour", region.Mark, "/static/brands/1/brand."}, []string{region.Sheet}},
-		"name":    {Choices{Name: "Dock"}, []string{"<span>Dock", region.Sheet, region.Support}, []string{"Harbour", region.Mark, `class="mark`}},
-		"logo":    {Choices{Logo: picture(t, 9)}, []string{`alt="Acme"`, "· Acme</title>"}, []string{"Harbour", region.Mark, "<span>Acme"}},
-		"damaged": {Choices{Name: "Dock", Color: "red;}"}, []string{"<span>Harbour"}, []string{"/brands/"}},
+		"colour":  {BrandSettings{Color: "#ffcc00"}, []string{"<span>Harbour", region.Mark, "/static/brands/1/brand."}, []string{region.Sheet}},
+		"name":    {BrandSettings{Name: "Dock"}, []string{"<span>Dock", region.Sheet, region.Support}, []string{"Harbour", region.Mark, `class="mark`}},
+		"logo":    {BrandSettings{Logo: newPNG(t, 9)}, []string{`alt="Acme"`, "· Acme</title>"}, []string{"Harbour", region.Mark, "<span>Acme"}},
+		"damaged": {BrandSettings{Name: "Dock", Color: "red;}"}, []string{"<span>Harbour"}, []string{"/brands/"}},
 	} {
-		var shown strings.Builder
-		if err := New().Render(&shown, New().Languages()[0], Branded(Message{}, region.For("1", "Acme", c.Choices))); err != nil {
+		var out strings.Builder
+		if err := New().Render(&out, New().Languages()[0], WithBrand(Message{}, region.ForOrganization("1", "Acme", c.BrandSettings))); err != nil {
 			t.Fatal(err)
 		}
-		for i, part := range append(c.has, c.not...) {
-			if strings.Contains(shown.String(), part) != (i < len(c.has)) {
-				t.Errorf("%s: about %s in\n%s", name, part, shown.String())
+		for i, part := range append(c.want, c.unwanted...) {
+			if strings.Contains(out.String(), part) != (i < len(c.want)) {
+				t.Errorf("%s: about %s in\n%s", name, part, out.String())
 			}
 		}
 	}

@@ -18,21 +18,21 @@ func (c Console) Opens(address string) bool {
 	return err != nil || to.Host != "" || !c.Closed(to.Path)
 }
 
-// unlink removes the links that the visitor may not follow. Their text stays, unless they look like a button.
-func (c *Console) unlink(page []byte) []byte {
+// removeForbiddenLinks removes the links that the visitor may not follow. Their text stays, unless they look like a button.
+func (c *Console) removeForbiddenLinks(page []byte) []byte {
 	if c.Closed == nil {
 		return page
 	}
 	out := make([]byte, 0, len(page))
-	closed, dropped := false, false
-	for _, p := range split(page, "a") {
+	forbidden, dropped := false, false
+	for _, p := range splitAtTags(page, "a") {
 		raw := p.raw
 		switch {
-		case p.kind == html.StartTagToken && !c.Opens(p.get("href")):
-			closed, dropped = true, slices.Contains(strings.Fields(p.get("class")), "button")
+		case p.kind == html.StartTagToken && !c.Opens(p.getAttr("href")):
+			forbidden, dropped = true, slices.Contains(strings.Fields(p.getAttr("class")), "button")
 			raw = []byte("<span>")
-		case p.kind == html.EndTagToken && closed:
-			closed, raw = false, []byte("</span>")
+		case p.kind == html.EndTagToken && forbidden:
+			forbidden, raw = false, []byte("</span>")
 			if dropped {
 				dropped = false
 				continue

@@ -11,15 +11,15 @@ import (
 type color [3]float64
 
 var (
-	white, black = color{1, 1, 1}, color{}
-	lightGround  = color{0.96, 0.96, 0.95} // the darkest background of text in light mode
-	darkGround   = color{0.10, 0.12, 0.12} // the lightest, in dark mode
+	white, black    = color{1, 1, 1}, color{}
+	lightBackground = color{0.96, 0.96, 0.95} // the darkest background of text in light mode
+	darkBackground  = color{0.10, 0.12, 0.12} // the lightest, in dark mode
 )
 
 const (
-	readable = 4.5 // contrast of text (WCAG 2.2, 1.4.3)
-	pleasant = 6   // the contrast that we aim at, where we can choose
-	faint    = 1.5 // below which a button needs an edge to be seen
+	minTextContrast   = 4.5 // contrast of text (WCAG 2.2, 1.4.3)
+	targetContrast    = 6   // the contrast that we aim at, where we can choose
+	minButtonContrast = 1.5 // below which a button needs an edge to be seen
 )
 
 func parseColor(text string) (color, bool) {
@@ -30,40 +30,40 @@ func parseColor(text string) (color, bool) {
 	return color{float64(raw[0]) / 255, float64(raw[1]) / 255, float64(raw[2]) / 255}, true
 }
 
-// sheetOf returns the style sheet for a colour. Links are darkened as far as needed, or lightened in dark mode. Buttons have the colour
+// brandStyleSheet returns the style sheet for a colour. Links are darkened as far as needed, or lightened in dark mode. Buttons have the colour
 // itself, unless it would vanish in dark mode. The classes are for previews.
-func sheetOf(c color) []byte {
-	light, dark := c.toward(black, lightGround, readable), c.toward(white, darkGround, pleasant)
-	atNight := variables(dark, dark, white, darkGround)
+func brandStyleSheet(c color) []byte {
+	light, dark := c.mixToContrast(black, lightBackground, minTextContrast), c.mixToContrast(white, darkBackground, targetContrast)
+	darkVariables := formatCSSVariables(dark, dark, white, darkBackground)
 	return fmt.Appendf(nil, ":root, .in-light { %s }\n@media (prefers-color-scheme: dark) { :root { %s } }\n.in-dark { %s }\n",
-		variables(light, c, black, white), atNight, atNight)
+		formatCSSVariables(light, c, black, white), darkVariables, darkVariables)
 }
 
-func variables(accent, button, deeper, ground color) string {
+func formatCSSVariables(accent, button, deeper, background color) string {
 	hover, edge := button.mix(black, 0.25), button
-	if button.text() == black {
+	if button.textColor() == black {
 		hover = button.mix(white, 0.25)
 	}
-	if contrast(button, ground) < faint {
+	if contrast(button, background) < minButtonContrast {
 		hover, edge = button.mix(black, 0.08), button.mix(black, 0.25)
 	}
 	return fmt.Sprintf("--accent: %s; --accent-deep: %s; --accent-wash: %s; --glow: %[3]s; --on-accent: %s; "+
 		"--button: %s; --button-hover: %s; --button-edge: %s; --on-button: %s;",
-		accent, accent.mix(deeper, 0.25), ground.mix(button, 0.1), accent.text(), button, hover, edge, button.text())
+		accent, accent.mix(deeper, 0.25), background.mix(button, 0.1), accent.textColor(), button, hover, edge, button.textColor())
 }
 
-// toward mixes in just enough of another colour to reach a contrast with a background.
-func (c color) toward(other, ground color, wanted float64) color {
+// mixToContrast mixes in just enough of another colour to reach a contrast with a background.
+func (c color) mixToContrast(other, background color, wanted float64) color {
 	mixed := c
-	for share := 0.0; contrast(mixed, ground) < wanted; share += 0.05 {
+	for share := 0.0; contrast(mixed, background) < wanted; share += 0.05 {
 		mixed = c.mix(other, share)
 	}
 	return mixed
 }
 
-// text returns white if it is readable on the colour, and otherwise black, which then always is.
-func (c color) text() color {
-	if contrast(c, white) < readable {
+// textColor returns white if it is readable on the colour, and otherwise black, which then always is.
+func (c color) textColor() color {
+	if contrast(c, white) < minTextContrast {
 		return black
 	}
 	return white

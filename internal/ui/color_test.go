@@ -8,25 +8,25 @@ import (
 )
 
 // Whatever the colour is, links and the text of buttons can be read, in light and dark mode, also under the pointer.
-func TestSheet_isReadable(t *testing.T) {
+func TestBrandStyleSheet_hasEnoughContrast(t *testing.T) {
 	variable := regexp.MustCompile(`--([a-z-]+): (#[0-9a-f]{6});`)
 	for rgb := range 1 << 12 {
-		chosen, _ := parseColor(fmt.Sprintf("#%02x%02x%02x", rgb>>8*17, rgb>>4&15*17, rgb&15*17))
-		modes := strings.Split(string(sheetOf(chosen)), "\n")
-		for i, ground := range []color{lightGround, darkGround} {
-			has := map[string]color{"ground": ground}
+		brandColor, _ := parseColor(fmt.Sprintf("#%02x%02x%02x", rgb>>8*17, rgb>>4&15*17, rgb&15*17))
+		modes := strings.Split(string(brandStyleSheet(brandColor)), "\n")
+		for i, background := range []color{lightBackground, darkBackground} {
+			colors := map[string]color{"ground": background}
 			for _, found := range variable.FindAllStringSubmatch(modes[i], -1) {
-				has[found[1]], _ = parseColor(found[2])
+				colors[found[1]], _ = parseColor(found[2])
 			}
-			if len(has) != 10 || i == 0 && has["button"] != chosen {
-				t.Fatalf("%s becomes %s", chosen, modes[i])
+			if len(colors) != 10 || i == 0 && colors["button"] != brandColor {
+				t.Fatalf("%s becomes %s", brandColor, modes[i])
 			}
 			for _, pair := range [][2]string{
 				{"accent", "ground"}, {"accent-deep", "ground"}, {"accent-deep", "accent-wash"}, {"on-accent", "accent"},
 				{"on-button", "button"}, {"on-button", "button-hover"},
 			} {
-				if c := contrast(has[pair[0]], has[pair[1]]); c < readable {
-					t.Fatalf("%s: %s on %s has a contrast of %.2f in %s", chosen, pair[0], pair[1], c, modes[i])
+				if c := contrast(colors[pair[0]], colors[pair[1]]); c < minTextContrast {
+					t.Fatalf("%s: %s on %s has a contrast of %.2f in %s", brandColor, pair[0], pair[1], c, modes[i])
 				}
 			}
 		}

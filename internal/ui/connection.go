@@ -133,21 +133,21 @@ var labels = map[string]string{
 	"directory_sync":            "Also request directory sync",
 }
 
-// stages are the values that have their own labels.
-var stages = map[string]string{
+// valueLabels are the values that have their own labels.
+var valueLabels = map[string]string{
 	"changed": "new", "off": "disabled", "requested": "In review", "approved": "Approved", "active": "Enabled",
 }
 
 // Label returns the display name for a name in the API or the ledger, or the name itself if it has none.
 func (l *Language) Label(name string) string {
-	if words, ok := labels[name]; ok {
-		return l.Text(words)
+	if label, ok := labels[name]; ok {
+		return l.Text(label)
 	}
 	return l.TranslateText(name)
 }
 
-// Setting returns the value of such a field as people read it; empty for none.
-func (l *Language) Setting(field string, value any) string {
+// FormatSetting returns the value of such a field as people read it; empty for none.
+func (l *Language) FormatSetting(field string, value any) string {
 	switch value := value.(type) {
 	case nil:
 		return ""
@@ -161,7 +161,7 @@ func (l *Language) Setting(field string, value any) string {
 	case string:
 		switch field {
 		case "client_secret", "scim":
-			return l.Text(cmp.Or(stages[value], value))
+			return l.Text(cmp.Or(valueLabels[value], value))
 		case "client_secret_expires_at":
 			return lastDay(value)
 		}

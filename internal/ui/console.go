@@ -22,7 +22,7 @@ type Console struct {
 	Menu         []Menu
 	Done         string                            // the result of the previous form; empty: there was none
 	Undo         string                            // address of the page that undoes it; empty: none
-	Faults       []Fault                           // why a form was refused; empty: none was
+	Faults       []FormError                       // why a form was refused; empty: none was
 	There        string                            // address of the page of the conflicting resource; empty: none
 	Typed        url.Values                        // of a form that was sent and is shown again
 	Keep         func(field, secret string) string // seals a secret that was typed, so that it stays with a refused form
@@ -50,55 +50,55 @@ func (c Console) template() string { return "console/" + c.File + ".html" }
 func (c Console) Problem() bool { return len(c.Faults) > 0 }
 
 // Value returns the initial value of a field. Typed input is restored automatically.
-func (Console) Value(_, begins string) string { return begins }
+func (Console) Value(_, initial string) string { return initial }
 
-// field describes a form field for the template of that name: its name in the API and, by key, "type", "begins" (the initial value),
+// fieldArgs describes a form field for the template of that name: its name in the API and, by key, "type", "begins" (the initial value),
 // "hint", "example" and "required".
-func field(page Console, name, label string, more ...any) map[string]any {
-	described := map[string]any{"name": name, "label": label, "type": "text", "begins": ""}
-	for i := 0; i+1 < len(more); i += 2 {
-		described[more[i].(string)] = more[i+1]
+func fieldArgs(page Console, name, label string, options ...any) map[string]any {
+	args := map[string]any{"name": name, "label": label, "type": "text", "begins": ""}
+	for i := 0; i+1 < len(options); i += 2 {
+		args[options[i].(string)] = options[i+1]
 	}
-	described["value"] = page.Value(name, fmt.Sprint(described["begins"]))
-	return described
+	args["value"] = page.Value(name, fmt.Sprint(args["begins"]))
+	return args
 }
 
 // lastDay returns the last day before a time of the API: in a form, a day counts to its end.
-func lastDay(at string) string {
-	end, err := time.Parse(time.RFC3339, at)
+func lastDay(timestamp string) string {
+	end, err := time.Parse(time.RFC3339, timestamp)
 	if err != nil {
 		return ""
 	}
 	return end.UTC().Add(-time.Second).Format(time.DateOnly)
 }
 
-// sizeOf writes a number of bytes with three digits at most.
-func sizeOf(n uint64) string {
+// formatBytes writes a number of bytes with three digits at most.
+func formatBytes(n uint64) string {
 	size, unit := float64(n), 0
-	for ; size >= 999.5 && unit < len(sizes)-1; unit++ { // which would be written as 1e+03
+	for ; size >= 999.5 && unit < len(sizeUnits)-1; unit++ { // which would be written as 1e+03
 		size /= 1000
 	}
-	return fmt.Sprintf("%.3g %s", size, sizes[unit])
+	return fmt.Sprintf("%.3g %s", size, sizeUnits[unit])
 }
 
-var sizes = []string{"B", "kB", "MB", "GB", "TB"}
+var sizeUnits = []string{"B", "kB", "MB", "GB", "TB"}
 
 // isSecret reports whether a form field holds a value that must not appear in a page.
 func isSecret(field string) bool {
 	return strings.HasSuffix(field, "secret") || strings.Contains(field, "password")
 }
 
-// formats are what templates write values with.
-var formats = map[string]any{
-	"field":    field,
+// templateFuncs are what templates write values with.
+var templateFuncs = map[string]any{
+	"field":    fieldArgs,
 	"join":     strings.Join,
 	"add":      func(a, b int) int { return a + b },
 	"list":     func(texts ...string) []string { return texts },
 	"date":     lastDay,
 	"secret":   isSecret,
-	"sentence": Sentence,
+	"sentence": ToSentence,
 	"iso":      func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
-	"bytes":    sizeOf,
+	"bytes":    formatBytes,
 	// lines is a list as a field of several lines has it.
 	"lines": func(lines []string) string { return strings.Join(lines, "\n") },
 }

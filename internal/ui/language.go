@@ -30,19 +30,19 @@ type Language struct {
 	Code    string // "en", as HTML and the cookie have it
 	Name    string // as its speakers call it
 	tag     language.Tag
-	texts   map[string]forms        // by the English text
+	texts   map[string]pluralForms  // by the English text
 	catalog func() *message.Catalog // of the formats in api.json
 	printer *textmessage.Printer    // writes numbers as the language does
 }
 
-// forms are those of a text that depend on its first number: "one", "few", "other" …, as of Unicode's plural rules.
-type forms map[string]string
+// pluralForms are those of a text that depend on its first number: "one", "few", "other" …, as of Unicode's plural rules.
+type pluralForms map[string]string
 
 // UnmarshalJSON reads a text that is the same for every number, or an object with its forms.
-func (f *forms) UnmarshalJSON(data []byte) error {
+func (f *pluralForms) UnmarshalJSON(data []byte) error {
 	var text string
 	if json.Unmarshal(data, &text) == nil {
-		*f = forms{"other": text}
+		*f = pluralForms{"other": text}
 		return nil
 	}
 	return json.Unmarshal(data, (*map[string]string)(f))
@@ -64,10 +64,10 @@ func readLanguages() []*Language {
 
 func readLanguage(code string) *Language {
 	tag := language.MustParse(code)
-	l := &Language{Code: code, tag: tag, texts: map[string]forms{}, printer: textmessage.NewPrinter(tag)}
+	l := &Language{Code: code, tag: tag, texts: map[string]pluralForms{}, printer: textmessage.NewPrinter(tag)}
 	var formats []string
 	for _, file := range must(fs.Glob(textFiles, "translations/"+code+"/*.json")) {
-		texts := make(map[string]forms)
+		texts := make(map[string]pluralForms)
 		if err := json.Unmarshal(must(textFiles.ReadFile(file)), &texts); err != nil {
 			panic(fmt.Errorf("%s: %w", file, err))
 		}
@@ -90,7 +90,7 @@ func (l *Language) Text(english string, values ...any) string {
 	format := english
 	if forms, ok := l.texts[english]; ok {
 		format = forms["other"]
-		if form, ok := forms[l.formFor(values)]; ok {
+		if form, ok := forms[l.pluralCategory(values)]; ok {
 			format = form
 		}
 	}
@@ -100,32 +100,34 @@ func (l *Language) Text(english string, values ...any) string {
 	return l.printer.Sprintf(format, values...)
 }
 
-// Minute writes a time for people; console.js shows them their own zone in its place.
-func (l *Language) Minute(at time.Time) string {
-	return at.UTC().Format(l.Text("Jan 2, 2006, 3:04 PM UTC"))
+// FormatTime writes a time for people; console.js shows them their own zone in its place.
+func (l *Language) FormatTime(t time.Time) string {
+	return t.UTC().Format(l.Text("Jan 2, 2006, 3:04 PM UTC"))
 }
 
-// Day writes the day of a time.
-func (l *Language) Day(at time.Time) string { return at.UTC().Format(l.Text("Jan 2, 2006")) }
+// FormatDate writes the day of a time.
+func (l *Language) FormatDate(t time.Time) string { return t.UTC().Format(l.Text("Jan 2, 2006")) }
 
-// LastDay writes the last day before an end.
-func (l *Language) LastDay(end time.Time) string { return l.Day(end.Add(-time.Second)) }
+// FormatLastDay writes the last day before an end.
+func (l *Language) FormatLastDay(end time.Time) string { return l.FormatDate(end.Add(-time.Second)) }
 
-// Span formats a duration in the largest unit that divides it.
-func (l *Language) Span(seconds int64) string {
+// FormatDuration formats a duration in the largest unit that divides it.
+func (l *Language) FormatDuration(seconds int64) string {
 	for _, unit := range []struct {
-		text string
-		long int64
+		text    string
+		seconds int64
 	}{{"%d days", 24 * 3600}, {"%d hours", 3600}, {"%d minutes", 60}} {
-		if seconds%unit.long == 0 {
-			return l.Text(unit.text, int(seconds/unit.long))
+		if seconds%unit.seconds == 0 {
+			return l.Text(unit.text, int(seconds/unit.seconds))
 		}
 	}
 	return l.Text("%d seconds", int(seconds))
 }
 
-// Fill is Text for values in a list.
-func (l *Language) Fill(english string, values []any) string { return l.Text(english, values...) }
+// TextWithArgs is Text for values in a list.
+func (l *Language) TextWithArgs(english string, values []any) string {
+	return l.Text(english, values...)
+}
 
 // Bold is Text as HTML, with bold values.
 func (l *Language) Bold(english string, values ...any) template.HTML {
@@ -140,7 +142,7 @@ var formNames = map[plural.Form]string{
 	plural.Zero: "zero", plural.One: "one", plural.Two: "two", plural.Few: "few", plural.Many: "many", plural.Other: "other",
 }
 
-func (l *Language) formFor(values []any) string {
+func (l *Language) pluralCategory(values []any) string {
 	for _, value := range values {
 		if n, ok := value.(int); ok {
 			return formNames[plural.Cardinal.MatchPlural(l.tag, max(n, -n), 0, 0, 0, 0)]

@@ -10,14 +10,14 @@ import (
 	"domicile/internal/message"
 )
 
-// said are the texts of the templates that stand in them.
-var said = regexp.MustCompile(`[{(](?:t|bold) "((?:[^"\\]|\\.)*)"`)
+// translatedString are the texts of the templates that stand in them.
+var translatedString = regexp.MustCompile(`[{(](?:t|bold) "((?:[^"\\]|\\.)*)"`)
 
 // TestTexts_areTranslated wants every text of the templates in every language.
 func TestTexts_areTranslated(t *testing.T) {
 	pages, found := New(), 0
 	for _, file := range append(must(fs.Glob(templates, "templates/*.html")), must(fs.Glob(templates, "templates/console/*.html"))...) {
-		for _, match := range said.FindAllStringSubmatch(string(must(fs.ReadFile(templates, file))), -1) {
+		for _, match := range translatedString.FindAllStringSubmatch(string(must(fs.ReadFile(templates, file))), -1) {
 			found++
 			for _, l := range pages.Languages()[1:] {
 				if !l.Has(match[1]) {
@@ -29,8 +29,8 @@ func TestTexts_areTranslated(t *testing.T) {
 	if found < 50 {
 		t.Errorf("%d texts found", found)
 	}
-	for _, words := range []map[string]string{labels, stages, {"": "yes", "-": "no"}} {
-		for _, text := range words {
+	for _, table := range []map[string]string{labels, valueLabels, {"": "yes", "-": "no"}} {
+		for _, text := range table {
 			for _, l := range pages.Languages()[1:] {
 				if !l.Has(text) {
 					t.Errorf("connection.go: translations/%s has no %q", l.Code, text)
@@ -41,7 +41,7 @@ func TestTexts_areTranslated(t *testing.T) {
 }
 
 // A translation has the values of its original, in the same order; those with a name in any.
-func TestTexts_keepTheirValues(t *testing.T) {
+func TestTranslations_keepPlaceholders(t *testing.T) {
 	values, names := regexp.MustCompile(`%[a-z]`), regexp.MustCompile(`\{[a-z]+\}`)
 	for _, l := range New().Languages() {
 		for english, forms := range l.texts {
@@ -60,7 +60,7 @@ func TestTexts_keepTheirValues(t *testing.T) {
 }
 
 // A text with plural forms in another language has them in English, too, so that no page says "1 requests".
-func TestTexts_countInEnglish(t *testing.T) {
+func TestTranslations_haveEnglishPluralForms(t *testing.T) {
 	languages := New().Languages()
 	for _, l := range languages[1:] {
 		for english, forms := range l.texts {
@@ -71,12 +71,12 @@ func TestTexts_countInEnglish(t *testing.T) {
 	}
 }
 
-func TestLanguage_times(t *testing.T) {
+func TestLanguage_formatsDatesAndDurations(t *testing.T) {
 	german, english := New().LanguageFor("de", ""), New().LanguageFor("en", "")
 	end := time.Date(2027, 1, 11, 0, 0, 0, 0, time.UTC)
 	for got, want := range map[string]string{
-		english.LastDay(end): "Jan 10, 2027", german.LastDay(end): "10.01.2027", english.Day(end): "Jan 11, 2027",
-		english.Span(7 * 24 * 3600): "7 days", german.Span(24 * 3600): "1 Tag", english.Span(12 * 3600): "12 hours", english.Span(5400): "90 minutes", english.Span(61): "61 seconds",
+		english.FormatLastDay(end): "Jan 10, 2027", german.FormatLastDay(end): "10.01.2027", english.FormatDate(end): "Jan 11, 2027",
+		english.FormatDuration(7 * 24 * 3600): "7 days", german.FormatDuration(24 * 3600): "1 Tag", english.FormatDuration(12 * 3600): "12 hours", english.FormatDuration(5400): "90 minutes", english.FormatDuration(61): "61 seconds",
 	} {
 		if got != want {
 			t.Errorf("%q, want %q", got, want)

@@ -79,8 +79,8 @@ type Keys struct {
 	Notice   string
 }
 
-// TakeBack asks the root user's previous address whether to undo the change of address.
-type TakeBack struct {
+// RevertEmailChange asks the root user's previous address whether to undo the change of address.
+type RevertEmailChange struct {
 	Frame
 	Organization string
 	Before       string // the address that would be restored
@@ -96,16 +96,16 @@ type Passkey struct {
 	LastUsed string // as people read it; empty: never
 }
 
-func (LocalSignIn) template() string   { return "local.html" }
-func (MailedCode) template() string    { return "code.html" }
-func (SetUp) template() string         { return "setup.html" }
-func (RecoveryCodes) template() string { return "codes.html" }
-func (Keys) template() string          { return "keys.html" }
-func (TakeBack) template() string      { return "takeback.html" }
+func (LocalSignIn) template() string       { return "local.html" }
+func (MailedCode) template() string        { return "code.html" }
+func (SetUp) template() string             { return "setup.html" }
+func (RecoveryCodes) template() string     { return "codes.html" }
+func (Keys) template() string              { return "keys.html" }
+func (RevertEmailChange) template() string { return "takeback.html" }
 
-// Scripted reports whether a page runs our script: those that ask the browser for a passkey or copy codes, and those of the
+// UsesScript reports whether a page runs our script: those that ask the browser for a passkey or copy codes, and those of the
 // console.
-func Scripted(page Page) bool {
+func UsesScript(page Page) bool {
 	switch page := page.(type) {
 	case Console, RecoveryCodes:
 		return true

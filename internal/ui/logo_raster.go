@@ -13,8 +13,8 @@ import (
 // pngChannels is the number of samples in a pixel, by color type.
 var pngChannels = map[byte]int{0: 1, 2: 3, 3: 1, 4: 2, 6: 4}
 
-// completePNG reports whether all chunks of a PNG are intact, and its data is enough for all pixels. ReadLogo has checked the header.
-func completePNG(logo Logo) bool {
+// isCompletePNG reports whether all chunks of a PNG are intact, and its data is enough for all pixels. ReadLogo has checked the header.
+func isCompletePNG(logo Logo) bool {
 	const signature, framing = 8, 12 // A chunk has a length, a type and a checksum of four bytes each.
 	var compressed bytes.Buffer
 	bits := 0 // per pixel
@@ -41,8 +41,8 @@ func completePNG(logo Logo) bool {
 	return false
 }
 
-// completeJPEG reports whether the segments of a JPEG include a scan, and lead to the end of the image (ITU-T T.81, annex B).
-func completeJPEG(file []byte) bool {
+// isCompleteJPEG reports whether the segments of a JPEG include a scan, and lead to the end of the image (ITU-T T.81, annex B).
+func isCompleteJPEG(file []byte) bool {
 	const firstRestart, startOfImage, endOfImage, startOfScan = 0xd0, 0xd8, 0xd9, 0xda
 	scanned := false
 	for i := 0; i+1 < len(file); {

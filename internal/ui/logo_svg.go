@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	svgSpace         = "http://www.w3.org/2000/svg"
-	htmlSpace        = "http://www.w3.org/1999/xhtml"
-	mathSpace        = "http://www.w3.org/1998/Math/MathML"
-	illustratorSpace = "http://ns.adobe.com/AdobeIllustrator/10.0/"
+	svgNamespace         = "http://www.w3.org/2000/svg"
+	htmlNamespace        = "http://www.w3.org/1999/xhtml"
+	mathMLNamespace      = "http://www.w3.org/1998/Math/MathML"
+	illustratorNamespace = "http://ns.adobe.com/AdobeIllustrator/10.0/"
 )
 
 var (
-	errScript   = wrong("logo", "logo contains a script: save it as a plain SVG, or as a PNG")
-	errExternal = wrong("logo", "logo refers to another file or address: save it with its pictures embedded, and without links")
+	errScript   = newBrandError("logo", "logo contains a script: save it as a plain SVG, or as a PNG")
+	errExternal = newBrandError("logo", "logo refers to another file or address: save it with its pictures embedded, and without links")
 )
 
-func unsupported(name string) error {
-	return wrong("logo", "logo contains %q, which is not supported: save it as a plain SVG, or as a PNG", name)
+func newUnsupportedError(name string) error {
+	return newBrandError("logo", "logo contains %q, which is not supported: save it as a plain SVG, or as a PNG", name)
 }
 
 // svgElements are the allowed elements of the SVG namespace. The last two lines are drafts that Inkscape writes.
@@ -59,13 +59,13 @@ func (n *svgNode) attribute(name string) string {
 	return ""
 }
 
-// entity is one of the abbreviations that Illustrator declares for namespaces. They are short, so a file cannot grow much by them.
-var entity = regexp.MustCompile(`<!ENTITY\s+(\w+)\s+"([^"&<]{0,200})"`)
+// entityDeclaration is one of the abbreviations that Illustrator declares for namespaces. They are short, so a file cannot grow much by them.
+var entityDeclaration = regexp.MustCompile(`<!ENTITY\s+(\w+)\s+"([^"&<]{0,200})"`)
 
 // svgDocument is an XML document that is being read.
 type svgDocument struct {
 	*xml.Decoder
-	problem error // with what is outside of the root element
+	err error // with what is outside of the root element
 }
 
 // openSVG reads an XML document up to the start of its root element.
@@ -90,16 +90,16 @@ func (d *svgDocument) nextElement() (xml.StartElement, error) {
 			return token, nil
 		case xml.ProcInst:
 			if token.Target == "xml-stylesheet" {
-				d.problem = errExternal
+				d.err = errExternal
 			}
 		case xml.Directive:
 			declarations := string(token)
-			for _, declared := range entity.FindAllStringSubmatch(declarations, -1) {
+			for _, declared := range entityDeclaration.FindAllStringSubmatch(declarations, -1) {
 				d.Entity[declared[1]] = declared[2]
 			}
 			// A browser would apply other declarations too, and so see another document than the one that was checked.
 			if strings.Count(declarations, "<!ENTITY") > len(d.Entity) || strings.Contains(declarations, "<!ATTLIST") {
-				d.problem = unsupported("DOCTYPE")
+				d.err = newUnsupportedError("DOCTYPE")
 			}
 		}
 	}
@@ -115,8 +115,8 @@ func checkSVG(file string) error {
 	if _, err := document.nextElement(); err != io.EOF {
 		return errDamaged
 	}
-	if document.problem != nil {
-		return document.problem
+	if document.err != nil {
+		return document.err
 	}
 	return root.check(false)
 }
@@ -125,8 +125,8 @@ func checkSVG(file string) error {
 func (n *svgNode) check(inMetadata bool) error {
 	name, space := n.XMLName.Local, n.XMLName.Space
 	switch {
-	case name == "svg" && space != svgSpace:
-		return wrong("logo", "logo needs xmlns=%q in its svg element", svgSpace)
+	case name == "svg" && space != svgNamespace:
+		return newBrandError("logo", "logo needs xmlns=%q in its svg element", svgNamespace)
 	case name == "script":
 		return errScript
 	case name == "foreignObject" && n.isFigmaEffect():
@@ -134,9 +134,9 @@ func (n *svgNode) check(inMetadata bool) error {
 			return err
 		}
 		return n.checkAttributes()
-	case name == "foreignObject" && n.attribute("requiredExtensions") == illustratorSpace: // Only Illustrator reads this.
-	case name == "foreignObject", space == htmlSpace, space == mathSpace, space == svgSpace && !inMetadata && !slices.Contains(svgElements, name):
-		return unsupported(name)
+	case name == "foreignObject" && n.attribute("requiredExtensions") == illustratorNamespace: // Only Illustrator reads this.
+	case name == "foreignObject", space == htmlNamespace, space == mathMLNamespace, space == svgNamespace && !inMetadata && !slices.Contains(svgElements, name):
+		return newUnsupportedError(name)
 	case name == "style" && loadsFile(n.Text):
 		return errExternal
 	}
@@ -158,7 +158,7 @@ func (n *svgNode) isFigmaEffect() bool {
 	}
 	div := &n.Children[0]
 	style := div.attribute("style")
-	return div.XMLName == xml.Name{Space: htmlSpace, Local: "div"} && len(div.Children) == 0 && strings.TrimSpace(n.Text+div.Text) == "" &&
+	return div.XMLName == xml.Name{Space: htmlNamespace, Local: "div"} && len(div.Children) == 0 && strings.TrimSpace(n.Text+div.Text) == "" &&
 		(strings.HasPrefix(style, "backdrop-filter:") || strings.HasPrefix(style, "background:conic-gradient("))
 }
 
@@ -173,7 +173,7 @@ func (n *svgNode) checkAttributes() error {
 		case name == "href" && !strings.HasPrefix(value, "#") && !strings.HasPrefix(value, "data:image/"), animated == "href":
 			return errExternal
 		case a.Name.Space != "", name == "id", strings.HasPrefix(name, "data-"), strings.HasPrefix(name, "aria-"):
-		case n.XMLName.Space != svgSpace && strings.Contains(name, "_"): // such as only_selected, of Inkscape's path effects
+		case n.XMLName.Space != svgNamespace && strings.Contains(name, "_"): // such as only_selected, of Inkscape's path effects
 		case strings.HasPrefix(name, "on"), strings.HasPrefix(animated, "on"):
 			return errScript
 		case loadsFile(value):

@@ -13,17 +13,17 @@ import (
 	"testing"
 )
 
-func picture(t testing.TB, side int) string {
+func newPNG(t testing.TB, width int) string {
 	t.Helper()
 	var file bytes.Buffer
-	if err := png.Encode(&file, image.NewGray(image.Rect(0, 0, side, 1))); err != nil {
+	if err := png.Encode(&file, image.NewGray(image.Rect(0, 0, width, 1))); err != nil {
 		t.Fatal(err)
 	}
 	return file.String()
 }
 
-func drawing(within string) string {
-	return `<svg xmlns="http://www.w3.org/2000/svg" xmlns:xlink="http://www.w3.org/1999/xlink">` + within + `</svg>`
+func newSVG(content string) string {
+	return `<svg xmlns="http://www.w3.org/2000/svg" xmlns:xlink="http://www.w3.org/1999/xlink">` + content + `</svg>`
 }
 
 // These have the structure of the files that the programs save.
@@ -55,8 +55,8 @@ AAAA")}.st0{clip-path:url(#SVGID_2_);}]]></style>
 <defs><filter id="filter0_d"><feFlood flood-opacity="0"/><feGaussianBlur stdDeviation="2"/><feBlend/></filter><clipPath id="blur"/></defs></svg>`
 )
 
-// deepPNG returns a transparent square with 16 bits for each of four channels, and data for some of its rows.
-func deepPNG(side, rows int) string {
+// new16BitPNG returns a transparent square with 16 bits for each of four channels, and data for some of its rows.
+func new16BitPNG(side, rows int) string {
 	var pixels bytes.Buffer
 	compressor, row := zlib.NewWriter(&pixels), make([]byte, 1+8*side)
 	for range rows {
@@ -72,8 +72,8 @@ func deepPNG(side, rows int) string {
 	return string(file)
 }
 
-func TestCheckLogo_needsLittleMemory(t *testing.T) {
-	file := deepPNG(maxLogoSide, maxLogoSide)
+func TestCheckLogo_allocatesLittleMemory(t *testing.T) {
+	file := new16BitPNG(maxLogoSide, maxLogoSide)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	err := CheckLogo(file)
@@ -83,62 +83,62 @@ func TestCheckLogo_needsLittleMemory(t *testing.T) {
 	}
 }
 
-// logos are files, each with a part of why it is refused.
-func logos(t testing.TB) map[string]struct{ file, refusal string } {
+// logoTestCases are files, each with a part of why it is refused.
+func logoTestCases(t testing.TB) map[string]struct{ file, refusal string } {
 	var photo bytes.Buffer
 	if err := jpeg.Encode(&photo, image.NewGray(image.Rect(0, 0, 8, 8)), nil); err != nil {
 		t.Fatal(err)
 	}
 	return map[string]struct{ file, refusal string }{
-		"PNG":                   {picture(t, 8), ""},
+		"PNG":                   {newPNG(t, 8), ""},
 		"JPEG":                  {photo.String(), ""},
-		"byte order mark":       {"\ufeff<?xml version=\"1.0\"?>\r\n" + drawing(""), ""},
-		"Latin-1":               {"<?xml version=\"1.0\" encoding=\"iso-8859-1\"?>" + drawing("<title>M\xfcller</title>"), ""},
+		"byte order mark":       {"\ufeff<?xml version=\"1.0\"?>\r\n" + newSVG(""), ""},
+		"Latin-1":               {"<?xml version=\"1.0\" encoding=\"iso-8859-1\"?>" + newSVG("<title>M\xfcller</title>"), ""},
 		"Illustrator":           {`<!DOCTYPE svg [<!ENTITY ns_svg "http://www.w3.org/2000/svg">]><svg xmlns="&ns_svg;"><style>.a{fill:red}</style></svg>`, ""},
-		"its own parts":         {drawing(`<use xlink:href="#a"/><image href="data:image/png;base64,AAAA"/>`), ""},
+		"its own parts":         {newSVG(`<use xlink:href="#a"/><image href="data:image/png;base64,AAAA"/>`), ""},
 		"Inkscape":              {inkscapeLogo, ""},
 		"Illustrator, editable": {illustratorLogo, ""},
 		"Figma":                 {figmaLogo, ""},
-		"animation":             {drawing(`<circle r="1"><animate attributeName="r" to="2" dur="1s"/></circle>`), ""},
-		"import":                {drawing(`<style>@import "a.css";</style>`), "another file"},
-		"split import":          {drawing(`<style>@im<![CDATA[port]]><!-- --> "a.css";</style>`), "another file"},
-		"escaped import":        {drawing(`<style>@\49 mp\ort "a.css";</style>`), "another file"},
-		"escape before CRLF":    {drawing(`<style>@\69&#13;&#10;mport "a.css";</style>`), "another file"},
-		"url in a sheet":        {drawing(`<style>a{fill:url(#a);mask:URL( 'http://acme.example/a' )}</style>`), "another file"},
-		"url in an attribute":   {drawing(`<path fill="url(http://acme.example/a#b)"/>`), "another file"},
-		"image set":             {drawing(`<g style="mask:image-set('a.png' 1x)"/>`), "another file"},
-		"linked sheet":          {`<?xml-stylesheet href="a.css"?>` + drawing(""), "another file"},
-		"animated link":         {drawing(`<image><set attributeName="href" to="a.png"/></image>`), "another file"},
-		"animated xlink":        {drawing(`<a><animate attributeName="xlink:href" values="a"/></a>`), "another file"},
-		"animated handler":      {drawing(`<set attributeName="onclick" to="run()"/>`), "script"},
-		"foreignObject":         {drawing(`<foreignObject><div xmlns="` + htmlSpace + `">Hello</div></foreignObject>`), "foreignObject"},
-		"empty foreignObject":   {drawing(`<foreignObject/>`), "foreignObject"},
+		"animation":             {newSVG(`<circle r="1"><animate attributeName="r" to="2" dur="1s"/></circle>`), ""},
+		"import":                {newSVG(`<style>@import "a.css";</style>`), "another file"},
+		"split import":          {newSVG(`<style>@im<![CDATA[port]]><!-- --> "a.css";</style>`), "another file"},
+		"escaped import":        {newSVG(`<style>@\49 mp\ort "a.css";</style>`), "another file"},
+		"escape before CRLF":    {newSVG(`<style>@\69&#13;&#10;mport "a.css";</style>`), "another file"},
+		"url in a sheet":        {newSVG(`<style>a{fill:url(#a);mask:URL( 'http://acme.example/a' )}</style>`), "another file"},
+		"url in an attribute":   {newSVG(`<path fill="url(http://acme.example/a#b)"/>`), "another file"},
+		"image set":             {newSVG(`<g style="mask:image-set('a.png' 1x)"/>`), "another file"},
+		"linked sheet":          {`<?xml-stylesheet href="a.css"?>` + newSVG(""), "another file"},
+		"animated link":         {newSVG(`<image><set attributeName="href" to="a.png"/></image>`), "another file"},
+		"animated xlink":        {newSVG(`<a><animate attributeName="xlink:href" values="a"/></a>`), "another file"},
+		"animated handler":      {newSVG(`<set attributeName="onclick" to="run()"/>`), "script"},
+		"foreignObject":         {newSVG(`<foreignObject><div xmlns="` + htmlNamespace + `">Hello</div></foreignObject>`), "foreignObject"},
+		"empty foreignObject":   {newSVG(`<foreignObject/>`), "foreignObject"},
 		"not quite Figma":       {strings.Replace(figmaLogo, "></div>", "><p>Hello</p></div>", 1), "foreignObject"},
 		"Figma with a url":      {strings.Replace(figmaLogo, "url(#blur)", "url(a.svg)", 1), "another file"},
-		"HTML in metadata":      {drawing(`<metadata><iframe xmlns="` + htmlSpace + `" src="a"/></metadata>`), "iframe"},
-		"unknown element":       {drawing(`<handler/>`), "handler"},
-		"default attribute":     {`<!DOCTYPE svg [<!ATTLIST svg onload CDATA "run()">]>` + drawing(""), "DOCTYPE"},
-		"entity twice":          {`<!DOCTYPE svg [<!ENTITY a "a.png"><!ENTITY a "#a">]>` + drawing(`<use href="&a;"/>`), "DOCTYPE"},
+		"HTML in metadata":      {newSVG(`<metadata><iframe xmlns="` + htmlNamespace + `" src="a"/></metadata>`), "iframe"},
+		"unknown element":       {newSVG(`<handler/>`), "handler"},
+		"default attribute":     {`<!DOCTYPE svg [<!ATTLIST svg onload CDATA "run()">]>` + newSVG(""), "DOCTYPE"},
+		"entity twice":          {`<!DOCTYPE svg [<!ENTITY a "a.png"><!ENTITY a "#a">]>` + newSVG(`<use href="&a;"/>`), "DOCTYPE"},
 		"half a JPEG":           {photo.String()[:photo.Len()-3], "damaged"},
-		"PNG without its end":   {strings.TrimSuffix(picture(t, 8), "\x82"), "damaged"},
-		"PNG with a wrong byte": {strings.Replace(picture(t, 8), "IDATx", "IDATy", 1), "damaged"},
-		"PNG with too few rows": {deepPNG(8, 7), "damaged"},
-		"half a PNG":            {picture(t, 8)[:40], "damaged"},
-		"half a drawing":        {drawing("<g/>")[:90], "damaged"},
+		"PNG without its end":   {strings.TrimSuffix(newPNG(t, 8), "\x82"), "damaged"},
+		"PNG with a wrong byte": {strings.Replace(newPNG(t, 8), "IDATx", "IDATy", 1), "damaged"},
+		"PNG with too few rows": {new16BitPNG(8, 7), "damaged"},
+		"half a PNG":            {newPNG(t, 8)[:40], "damaged"},
+		"half a drawing":        {newSVG("<g/>")[:90], "damaged"},
 		"from a web page":       {`<svg viewBox="0 0 1 1"/>`, "xmlns"},
-		"script":                {drawing("<script>run()</script>"), "script"},
-		"handler":               {drawing(`<g onload="run()"/>`), "script"},
-		"linked picture":        {drawing(`<image xlink:href="logo.png"/>`), "another file"},
-		"link":                  {drawing(`<a href="https://acme.example/"/>`), "another file"},
+		"script":                {newSVG("<script>run()</script>"), "script"},
+		"handler":               {newSVG(`<g onload="run()"/>`), "script"},
+		"linked picture":        {newSVG(`<image xlink:href="logo.png"/>`), "another file"},
+		"link":                  {newSVG(`<a href="https://acme.example/"/>`), "another file"},
 		"GIF":                   {"GIF89a", "not a PNG"},
-		"a page, not logo":      {"<html>" + drawing("") + "</html>", "not a PNG"},
-		"heavy":                 {picture(t, 8) + strings.Repeat("\x00", MaxLogo), "256 KiB"},
-		"wide":                  {picture(t, maxLogoSide+1), "pixels"},
+		"a page, not logo":      {"<html>" + newSVG("") + "</html>", "not a PNG"},
+		"heavy":                 {newPNG(t, 8) + strings.Repeat("\x00", MaxLogo), "256 KiB"},
+		"wide":                  {newPNG(t, maxLogoSide+1), "pixels"},
 	}
 }
 
 func TestCheckLogo(t *testing.T) {
-	for name, logo := range logos(t) {
+	for name, logo := range logoTestCases(t) {
 		err := CheckLogo(logo.file)
 		if (err == nil) != (logo.refusal == "") || err != nil && !strings.Contains(err.Error(), logo.refusal) {
 			t.Errorf("%s: %v, want %q", name, err, logo.refusal)
@@ -148,14 +148,14 @@ func TestCheckLogo(t *testing.T) {
 
 // An accepted logo is served as a picture, byte for byte.
 func FuzzCheckLogo(f *testing.F) {
-	for _, logo := range logos(f) {
+	for _, logo := range logoTestCases(f) {
 		f.Add(logo.file[:min(len(logo.file), 1000)])
 	}
 	f.Fuzz(func(t *testing.T, file string) {
 		if CheckLogo(file) != nil {
 			return
 		}
-		b := Domicile.For("acme", "Acme", Choices{Logo: file})
+		b := Domicile.ForOrganization("acme", "Acme", BrandSettings{Logo: file})
 		asset, _ := b.Asset(strings.TrimPrefix(b.Mark, BrandsRoot+"acme/"))
 		if !strings.HasPrefix(asset.ContentType, "image/") || string(asset.Body) != file {
 			t.Errorf("%q is served as %q", file, asset.ContentType)

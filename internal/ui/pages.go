@@ -86,21 +86,21 @@ func readPages() *Pages {
 // readTemplates makes the templates of one language: they share all but what "t" says.
 func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 	functions := template.FuncMap{
-		"asset": p.url, "t": l.Text, "translate": l.Translate, "translateText": l.TranslateText,
-		"fill": l.Fill, "bold": l.Bold, "label": l.Label, "minute": l.Minute, "lastday": l.LastDay, "span": l.Span, "setting": l.Setting,
+		"asset": p.assetURL, "t": l.Text, "translate": l.Translate, "translateText": l.TranslateText,
+		"fill": l.TextWithArgs, "bold": l.Bold, "label": l.Label, "minute": l.FormatTime, "lastday": l.FormatLastDay, "span": l.FormatDuration, "setting": l.FormatSetting,
 		"language": func() *Language { return l }, "languages": p.Languages,
 	}
-	for name, function := range formats {
+	for name, function := range templateFuncs {
 		functions[name] = function
 	}
 	byFile := make(map[string]*template.Template)
 	for folder, shared := range layouts {
 		layout := template.New(path.Base(shared[0])).Funcs(functions)
 		for _, file := range shared {
-			parse(layout, "templates/"+file, l)
+			parseTemplate(layout, "templates/"+file, l)
 		}
 		for _, file := range must(fs.Glob(templates, path.Join("templates", folder, "*.html"))) {
-			byFile[strings.TrimPrefix(file, "templates/")] = parse(template.Must(layout.Clone()), file, l)
+			byFile[strings.TrimPrefix(file, "templates/")] = parseTemplate(template.Must(layout.Clone()), file, l)
 		}
 	}
 	return byFile
@@ -109,9 +109,9 @@ func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 // fixedText is a text without values, such as {{t "Active"}}.
 var fixedText = regexp.MustCompile(`\{\{t "([^"\\]*)"\}\}`)
 
-// parse adds a file to a set of templates. Fixed texts that need no escaping are translated now: each call of a function costs a
+// parseTemplate adds a file to a set of templates. Fixed texts that need no escaping are translated now: each call of a function costs a
 // microsecond, and lists have hundreds.
-func parse(set *template.Template, file string, l *Language) *template.Template {
+func parseTemplate(set *template.Template, file string, l *Language) *template.Template {
 	source := fixedText.ReplaceAllStringFunc(string(must(templates.ReadFile(file))), func(action string) string {
 		if text := l.Text(fixedText.FindStringSubmatch(action)[1]); !strings.ContainsAny(text, `<>&"'+{}`) {
 			return text
@@ -146,8 +146,8 @@ func (a *assets) add(name string, body []byte) string {
 	return a.urls[name]
 }
 
-// url returns the address of an asset; templates know it as asset.
-func (p *Pages) url(name string) (string, error) {
+// assetURL returns the address of an asset; templates know it as asset.
+func (p *Pages) assetURL(name string) (string, error) {
 	address, ok := p.assets.urls[name]
 	if !ok {
 		return "", fmt.Errorf("there is no asset %q", name)
@@ -164,19 +164,19 @@ func (p *Pages) Asset(name string) (Asset, bool) {
 // Render writes a whole page or, on an error, nothing.
 func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 	file := page.template()
-	shown := p.byFile[l]()[file]
-	if shown == nil {
+	tmpl := p.byFile[l]()[file]
+	if tmpl == nil {
 		return fmt.Errorf("there is no page %q", file)
 	}
 	var body bytes.Buffer
 	if console, ok := page.(Console); ok {
-		if err := shown.ExecuteTemplate(&body, "content", page); err != nil {
+		if err := tmpl.ExecuteTemplate(&body, "content", page); err != nil {
 			return fmt.Errorf("render %s: %w", file, err)
 		}
-		console.Content = template.HTML(console.complete(l, console.unlink(body.Bytes()))) // made by a template
+		console.Content = template.HTML(console.completeForms(l, console.removeForbiddenLinks(body.Bytes()))) // made by a template
 		body, page = bytes.Buffer{}, console
 	}
-	if err := shown.ExecuteTemplate(&body, path.Base(layouts[path.Dir(file)][0]), page); err != nil {
+	if err := tmpl.ExecuteTemplate(&body, path.Base(layouts[path.Dir(file)][0]), page); err != nil {
 		return fmt.Errorf("render %s: %w", file, err)
 	}
 	_, err := body.WriteTo(w)
@@ -186,14 +186,14 @@ func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 // Forms returns the forms of a page that are sent to the page itself.
 func (p *Pages) Forms(l *Language, page Console) (all []*Form, err error) {
 	var body bytes.Buffer
-	shown := p.byFile[l]()[page.template()]
-	if shown == nil {
+	tmpl := p.byFile[l]()[page.template()]
+	if tmpl == nil {
 		return nil, fmt.Errorf("there is no page %q", page.File)
 	}
-	if err := shown.ExecuteTemplate(&body, "content", page); err != nil {
+	if err := tmpl.ExecuteTemplate(&body, "content", page); err != nil {
 		return nil, fmt.Errorf("read %s: %w", page.File, err)
 	}
-	eachForm(body.Bytes(), func(f *Form, before []byte, _ []int) []byte {
+	rewriteForms(body.Bytes(), func(f *Form, before []byte, _ []int) []byte {
 		all = append(all, f)
 		return before
 	})

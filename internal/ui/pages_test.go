@@ -13,15 +13,15 @@ import (
 
 const evil = `"><script>alert(1)</script>`
 
-func everyPage() map[string]Page {
+func samplePages() map[string]Page {
 	frame := Frame{Title: evil, Region: evil, Dev: true}
 	regions := []Region{{Name: evil, Current: true}, {Name: evil, URL: "https://us.example/login"}}
 	return map[string]Page{
 		"login":        Login{Frame: frame, Regions: regions, Notice: evil, ReturnTo: evil, Remembered: true, Local: evil},
 		"organization": Login{Frame: frame, Regions: regions, Organization: evil, Slug: evil, ReturnTo: evil},
 		"home": Home{
-			Frame: frame, Name: evil, Email: evil, Organization: evil, Manage: []Place{{evil, evil, "/console/x"}},
-			Applications: []Place{{evil, "Invoices & <more>", "https://app.example/"}, {evil, evil, evil}},
+			Frame: frame, Name: evil, Email: evil, Organization: evil, Manage: []Destination{{evil, evil, "/console/x"}},
+			Applications: []Destination{{evil, "Invoices & <more>", "https://app.example/"}, {evil, evil, evil}},
 		},
 		"account": Account{
 			Frame: frame, Sessions: []Session{{ID: evil, Browser: evil, Address: evil}, {Current: true}}, Notice: evil, Keys: true, Sent: true,
@@ -33,8 +33,8 @@ func everyPage() map[string]Page {
 		"typed":           Message{Frame: frame, Action: evil, Link: "/login", Typed: url.Values{evil: {evil}, "client_secret": {evil}}},
 		"calm":            Message{Frame: frame, Tone: ToneCalm, Heading: evil, Text: evil, Action: evil, Link: "/login"},
 		"leave":           LeaveApplication{Frame: frame, Name: evil, Application: evil, Action: evil, Hidden: []Field{{evil, evil}}},
-		"who":             WhoGoesOn{Frame: frame, Application: evil, Expected: evil, Person: evil, Own: evil, Switch: evil, Stay: evil, Back: evil},
-		"who, of another": WhoGoesOn{Frame: frame, Application: evil, Organization: evil, Person: evil, Own: evil, Switch: evil, Back: evil},
+		"who":             ChooseAccount{Frame: frame, Application: evil, Expected: evil, Person: evil, Own: evil, Switch: evil, Stay: evil, Back: evil},
+		"who, of another": ChooseAccount{Frame: frame, Application: evil, Organization: evil, Person: evil, Own: evil, Switch: evil, Back: evil},
 		"connect":         Connect{Frame: frame, Client: evil, Organization: evil, Host: evil, Hidden: []Field{{evil, evil}}, Notice: evil},
 		"bare":            Login{},
 
@@ -42,7 +42,7 @@ func everyPage() map[string]Page {
 		"emergency":               LocalSignIn{Frame: frame, Action: "/login/emergency", Emergency: true, ReturnTo: evil, Notice: evil},
 		"code":                    MailedCode{Frame: frame, Action: evil, Back: evil, Notice: evil},
 		"address code":            MailedCode{Frame: frame, Action: evil, Back: evil, Notice: evil, Address: true},
-		"take back":               TakeBack{Frame: frame, Organization: evil, Before: evil, Present: evil, Action: evil},
+		"take back":               RevertEmailChange{Frame: frame, Organization: evil, Before: evil, Present: evil, Action: evil},
 		"set up":                  SetUp{Frame: frame, Action: "/login/setup/x", Organization: evil, Email: evil, Options: evil, Passkeys: 2, Codes: true, Notice: evil},
 		"set up without passkeys": SetUp{Frame: frame, Organization: evil, Email: evil, Codes: true},
 		"codes":                   RecoveryCodes{Frame: frame, Passkey: evil, Email: evil, Codes: []string{evil}, Where: evil, Next: evil, Link: "/", Action: evil},
@@ -51,24 +51,24 @@ func everyPage() map[string]Page {
 	}
 }
 
-// ourScript is the only script that a page may have: a file of ours, named after its content.
-var ourScript = regexp.MustCompile(`<script src="(/static/[a-z]+\.[0-9a-f]{12}\.js)" defer></script>`)
+// bundledScript is the only script that a page may have: a file of ours, named after its content.
+var bundledScript = regexp.MustCompile(`<script src="(/static/[a-z]+\.[0-9a-f]{12}\.js)" defer></script>`)
 
 // TestRender: every page renders, keeps texts texts, has no script but ours where it says so, no inline style, and names its
 // language.
 func TestRender(t *testing.T) {
 	pages := New()
 	asset := regexp.MustCompile(`(?:href|src)="(/static/[^"]*)"`)
-	for name, page := range everyPage() {
+	for name, page := range samplePages() {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
 			if err := pages.Render(&out, pages.Languages()[0], page); err != nil {
 				t.Fatal(err)
 			}
 			body, assets := out.String(), 2
-			if Scripted(page) {
+			if UsesScript(page) {
 				assets++
-				body = ourScript.ReplaceAllString(body, `<link href="$1">`)
+				body = bundledScript.ReplaceAllString(body, `<link href="$1">`)
 			}
 			for _, bad := range []string{"<script", "style=", "javascript:", "onclick", "ZgotmplZ<"} {
 				if strings.Contains(body, bad) {
@@ -94,7 +94,7 @@ func TestRender(t *testing.T) {
 }
 
 // The codes are in a file that needs no script and no server, whatever is in the texts.
-func TestRecoveryCodes_file(t *testing.T) {
+func TestRecoveryCodes_downloadAsDataURL(t *testing.T) {
 	codes := RecoveryCodes{Email: `o"#%@acme.example`, Codes: []string{"AAAA-BBBB", "CCCC-DDDD"}, Where: "https://eu.example/login/emergency"}
 	var out bytes.Buffer
 	if err := New().Render(&out, New().Languages()[0], codes); err != nil {
@@ -110,10 +110,10 @@ func TestRecoveryCodes_file(t *testing.T) {
 	}
 }
 
-// TestRender_labels: every visible field has a label.
-func TestRender_labels(t *testing.T) {
+// TestRender_everyVisibleFieldHasLabel: every visible field has a label.
+func TestRender_everyVisibleFieldHasLabel(t *testing.T) {
 	pages := New()
-	for name, page := range everyPage() {
+	for name, page := range samplePages() {
 		var out bytes.Buffer
 		if err := pages.Render(&out, pages.Languages()[0], page); err != nil {
 			t.Fatal(err)
@@ -126,7 +126,7 @@ func TestRender_labels(t *testing.T) {
 	}
 }
 
-func TestAsset_names(t *testing.T) {
+func TestAsset_isServedOnlyByHashedName(t *testing.T) {
 	pages := New()
 	for name := range pages.assets.byName {
 		if !regexp.MustCompile(`^[a-z]+\.[0-9a-f]{12}\.(css|js|svg)$`).MatchString(name) {
@@ -147,7 +147,7 @@ type brokenWriter struct{}
 
 func (brokenWriter) Write([]byte) (int, error) { return 0, errors.New("gone") }
 
-func TestRender_lostClient(t *testing.T) {
+func TestRender_returnsWriteError(t *testing.T) {
 	pages := New()
 	if err := pages.Render(brokenWriter{}, pages.Languages()[0], Login{}); err == nil {
 		t.Error("no error")
@@ -155,13 +155,13 @@ func TestRender_lostClient(t *testing.T) {
 }
 
 // Values that others entered are quoted in readable form, each line by itself.
-func TestForm_Words(t *testing.T) {
-	var words string
-	eachForm([]byte("<form method=\"post\"><textarea name=\"list\">\na@acme.example\r\nb@acme.example\n</textarea></form>"), func(f *Form, before []byte, _ []int) []byte {
-		words = f.Words("list")
+func TestForm_DisplayValue(t *testing.T) {
+	var got string
+	rewriteForms([]byte("<form method=\"post\"><textarea name=\"list\">\na@acme.example\r\nb@acme.example\n</textarea></form>"), func(f *Form, before []byte, _ []int) []byte {
+		got = f.DisplayValue("list")
 		return before
 	})
-	if want := "a@acme.example, b@acme.example"; words != want {
-		t.Errorf("%q, want %q", words, want)
+	if want := "a@acme.example, b@acme.example"; got != want {
+		t.Errorf("%q, want %q", got, want)
 	}
 }

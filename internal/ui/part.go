@@ -17,22 +17,22 @@ type part struct {
 	attr []html.Attribute
 }
 
-// split cuts a page at some tags. Only these are parsed: tables are full of others. Templates escape < and > in texts and attributes, so
+// splitAtTags cuts a page at some tags. Only these are parsed: tables are full of others. Templates escape < and > in texts and attributes, so
 // each one in a page belongs to a tag.
-func split(page []byte, tags ...string) []part {
+func splitAtTags(page []byte, tags ...string) []part {
 	var parts []part
-	var asked []byte
+	var tagMarkup []byte
 	for len(page) > 0 {
 		begin, end, tag := nextTag(page, tags)
 		if begin > 0 {
 			parts = append(parts, part{raw: page[:begin], kind: html.TextToken})
 		}
 		if tag != "" {
-			parts, asked = append(parts, part{raw: page[begin:end], tag: tag}), append(asked, page[begin:end]...)
+			parts, tagMarkup = append(parts, part{raw: page[begin:end], tag: tag}), append(tagMarkup, page[begin:end]...)
 		}
 		page = page[end:]
 	}
-	z := html.NewTokenizer(bytes.NewReader(asked))
+	z := html.NewTokenizer(bytes.NewReader(tagMarkup))
 	for i := range parts {
 		if p := &parts[i]; p.tag != "" {
 			p.kind = z.Next()
@@ -59,8 +59,8 @@ func nextTag(page []byte, tags []string) (begin, end int, tag string) {
 		end = begin + length + 1
 		name := bytes.TrimPrefix(page[begin+1:end], []byte("/"))
 		name = name[:slices.IndexFunc(name, func(c byte) bool { return c <= ' ' || c == '/' || c == '>' })]
-		if at := slices.IndexFunc(tags, func(tag string) bool { return tag == string(name) }); at >= 0 {
-			return begin, end, tags[at]
+		if i := slices.IndexFunc(tags, func(tag string) bool { return tag == string(name) }); i >= 0 {
+			return begin, end, tags[i]
 		}
 	}
 }
@@ -75,34 +75,36 @@ func (p *part) text() string {
 	return html.UnescapeString(lineEnds.Replace(anyTag.ReplaceAllString(string(p.raw), "")))
 }
 
-func (p *part) get(name string) string {
-	value, _ := p.lookUp(name)
+func (p *part) getAttr(name string) string {
+	value, _ := p.lookupAttr(name)
 	return value
 }
 
-func (p *part) has(name string) bool {
-	_, ok := p.lookUp(name)
+func (p *part) hasAttr(name string) bool {
+	_, ok := p.lookupAttr(name)
 	return ok
 }
 
-func (p *part) lookUp(name string) (string, bool) {
-	at := slices.IndexFunc(p.attr, func(a html.Attribute) bool { return a.Key == name })
-	if at < 0 {
+func (p *part) lookupAttr(name string) (string, bool) {
+	i := slices.IndexFunc(p.attr, func(a html.Attribute) bool { return a.Key == name })
+	if i < 0 {
 		return "", false
 	}
-	return p.attr[at].Val, true
+	return p.attr[i].Val, true
 }
 
-// set gives a tag an attribute.
-func (p *part) set(name, value string) {
-	p.drop(name)
+// setAttr gives a tag an attribute.
+func (p *part) setAttr(name, value string) {
+	p.removeAttr(name)
 	p.attr = append(p.attr, html.Attribute{Key: name, Val: value})
-	p.write()
+	p.updateRaw()
 }
 
-func (p *part) drop(name string) {
+func (p *part) removeAttr(name string) {
 	p.attr = slices.DeleteFunc(p.attr, func(a html.Attribute) bool { return a.Key == name })
-	p.write()
+	p.updateRaw()
 }
 
-func (p *part) write() { p.raw = []byte(html.Token{Type: p.kind, Data: p.tag, Attr: p.attr}.String()) }
+func (p *part) updateRaw() {
+	p.raw = []byte(html.Token{Type: p.kind, Data: p.tag, Attr: p.attr}.String())
+}

@@ -9,9 +9,9 @@ import (
 const splitSample = `<abbr>x</abbr><label for="a"><span>A &amp; B</span></label><input
 name="n" value="1 &gt; 0" checked><textarea>&lt;input&gt;</textarea><a`
 
-func TestSplit(t *testing.T) {
+func TestSplitAtTags(t *testing.T) {
 	var got []string
-	for _, p := range split([]byte(splitSample), "a", "input", "label", "textarea") {
+	for _, p := range splitAtTags([]byte(splitSample), "a", "input", "label", "textarea") {
 		if p.tag == "" {
 			got = append(got, p.text())
 		} else {
@@ -34,7 +34,7 @@ func FuzzSplit(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, page string) {
 		var whole []byte
-		for _, p := range split([]byte(page), "a", "textarea") {
+		for _, p := range splitAtTags([]byte(page), "a", "textarea") {
 			whole = append(whole, p.raw...)
 		}
 		if string(whole) != page {

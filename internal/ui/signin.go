@@ -47,14 +47,14 @@ type Home struct {
 	Name         string
 	Email        string
 	Organization string
-	Suspended    bool      // the organization is
-	Expires      time.Time // of the session
-	Manage       []Place   // pages of the console
-	Applications []Place
+	Suspended    bool          // the organization is
+	Expires      time.Time     // of the session
+	Manage       []Destination // pages of the console
+	Applications []Destination
 }
 
-// Place is an application, or a page of ours, that people can go to.
-type Place struct {
+// Destination is an application, or a page of ours, that people can go to.
+type Destination struct {
 	Name        string
 	Description string // may be empty
 	URL         string

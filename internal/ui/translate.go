@@ -59,17 +59,17 @@ func (l *Language) labelOrName(name string) string {
 	return name
 }
 
-// Sentence gives a message of the API a capital letter and a full stop. The name of a parameter stays as it is written.
-func Sentence(said string) string {
-	if said == "" {
+// ToSentence gives a message of the API a capital letter and a full stop. The name of a parameter stays as it is written.
+func ToSentence(text string) string {
+	if text == "" {
 		return ""
 	}
-	if !strings.HasSuffix(said, ".") {
-		said += "."
+	if !strings.HasSuffix(text, ".") {
+		text += "."
 	}
-	if first, _, _ := strings.Cut(said, " "); strings.Contains(first, "_") {
-		return said
+	if first, _, _ := strings.Cut(text, " "); strings.Contains(first, "_") {
+		return text
 	}
-	_, size := utf8.DecodeRuneInString(said)
-	return strings.ToUpper(said[:size]) + said[size:]
+	_, size := utf8.DecodeRuneInString(text)
+	return strings.ToUpper(text[:size]) + text[size:]
 }

@@ -21,11 +21,11 @@ import (
 	"github.com/emersion/go-smtp"
 )
 
-// maxLetters bounds what a sink remembers; older letters go.
-const maxLetters = 500
+// maxMessages bounds what a sink remembers; older letters go.
+const maxMessages = 500
 
-// Letter is one message in the sink.
-type Letter struct {
+// Message is one message in the sink.
+type Message struct {
 	Received time.Time   `json:"received"`
 	From     string      `json:"from"`
 	To       []string    `json:"to"`
@@ -41,12 +41,12 @@ type Sink struct {
 	Login func(username, password string) bool
 	// Token, if set, must accept name and access token (XOAUTH2) before a letter is accepted. Set it before the server runs.
 	Token func(username, token string) bool
-	// Refuse, if set, gives the answer to a recipient, nil to take the letter; it is set before the server runs. It must be
+	// Reject, if set, gives the answer to a recipient, nil to take the letter; it is set before the server runs. It must be
 	// safe for concurrent use.
-	Refuse func(to string) *smtp.SMTPError
+	Reject func(to string) *smtp.SMTPError
 
-	mu      sync.Mutex
-	letters []Letter
+	mu       sync.Mutex
+	messages []Message
 }
 
 // Server makes an SMTP server that fills the sink; the caller gives it a listener, and may give it a TLS configuration.
@@ -58,29 +58,29 @@ func (s *Sink) Server() *smtp.Server {
 	server.EnableSMTPUTF8 = true
 	server.ReadTimeout = 10 * time.Second
 	server.WriteTimeout = 10 * time.Second
-	server.ErrorLog = silence{} // of clients that go away
+	server.ErrorLog = discardLogger{} // of clients that go away
 	return server
 }
 
-type silence struct{}
+type discardLogger struct{}
 
-func (silence) Printf(string, ...any) {}
-func (silence) Println(...any)        {}
+func (discardLogger) Printf(string, ...any) {}
+func (discardLogger) Println(...any)        {}
 
-// Letters lists what came, oldest first.
-func (s *Sink) Letters() []Letter {
+// Messages lists what came, oldest first.
+func (s *Sink) Messages() []Message {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.letters)
+	return slices.Clone(s.messages)
 }
 
 // Add stores a letter that did not arrive by SMTP.
-func (s *Sink) Add(l Letter) {
+func (s *Sink) Add(m Message) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.letters = append(s.letters, l)
-	if extra := len(s.letters) - maxLetters; extra > 0 {
-		s.letters = slices.Delete(s.letters, 0, extra)
+	s.messages = append(s.messages, m)
+	if extra := len(s.messages) - maxMessages; extra > 0 {
+		s.messages = slices.Delete(s.messages, 0, extra)
 	}
 }
 
@@ -89,22 +89,22 @@ func (s *Sink) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /messages", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(append([]Letter{}, s.Letters()...))
+		_ = json.NewEncoder(w).Encode(append([]Message{}, s.Messages()...))
 	})
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-src 'self'")
-		_ = inboxPage.Execute(w, s.Letters())
+		_ = inboxPage.Execute(w, s.Messages())
 	})
 	mux.HandleFunc("GET /html/{number}", func(w http.ResponseWriter, r *http.Request) {
-		letters := s.Letters()
+		messages := s.Messages()
 		i, err := strconv.Atoi(r.PathValue("number"))
-		if err != nil || i < 0 || i >= len(letters) {
+		if err != nil || i < 0 || i >= len(messages) {
 			http.NotFound(w, r)
 			return
 		}
 		w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:")
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		_, _ = io.WriteString(w, strings.Replace(letters[i].HTML, "<head>", `<head><base target="_top">`, 1))
+		_, _ = io.WriteString(w, strings.Replace(messages[i].HTML, "<head>", `<head><base target="_top">`, 1))
 	})
 	return mux
 }
@@ -119,15 +119,15 @@ iframe{width:100%;height:36rem;border:1px solid #8888}h2{margin:3rem 0 0}</style
 
 // NewSession implements smtp.Backend.
 func (s *Sink) NewSession(*smtp.Conn) (smtp.Session, error) {
-	return &session{sink: s, trusted: s.Login == nil && s.Token == nil}, nil
+	return &session{sink: s, authenticated: s.Login == nil && s.Token == nil}, nil
 }
 
 // session is one SMTP conversation.
 type session struct {
-	sink    *Sink
-	trusted bool
-	from    string
-	to      []string
+	sink          *Sink
+	authenticated bool
+	from          string
+	to            []string
 }
 
 // AuthMechanisms implements smtp.AuthSession.
@@ -144,38 +144,38 @@ func (s *session) AuthMechanisms() []string {
 // Auth implements smtp.AuthSession.
 func (s *session) Auth(string) (sasl.Server, error) {
 	if s.sink.Token != nil {
-		return &bearer{session: s}, nil
+		return &xoauth2Server{session: s}, nil
 	}
 	return sasl.NewPlainServer(func(_, username, password string) error {
-		if s.trusted = s.sink.Login(username, password); !s.trusted {
+		if s.authenticated = s.sink.Login(username, password); !s.authenticated {
 			return smtp.ErrAuthFailed
 		}
 		return nil
 	}), nil
 }
 
-// bearer is the server's side of XOAUTH2.
-type bearer struct {
+// xoauth2Server is the server's side of XOAUTH2.
+type xoauth2Server struct {
 	*session
-	refused bool
+	rejected bool
 }
 
 // Next implements sasl.Server.
-func (b *bearer) Next(response []byte) (challenge []byte, done bool, err error) {
-	if b.refused {
+func (b *xoauth2Server) Next(response []byte) (challenge []byte, done bool, err error) {
+	if b.rejected {
 		return nil, false, smtp.ErrAuthFailed
 	}
 	username, token, _ := strings.Cut(strings.TrimPrefix(string(response), "user="), "\x01auth=Bearer ")
-	if b.trusted = b.sink.Token(username, strings.TrimSuffix(token, "\x01\x01")); b.trusted {
+	if b.authenticated = b.sink.Token(username, strings.TrimSuffix(token, "\x01\x01")); b.authenticated {
 		return nil, true, nil
 	}
-	b.refused = true
+	b.rejected = true
 	return []byte(`{"status":"401"}`), false, nil
 }
 
 // Mail implements smtp.Session.
 func (s *session) Mail(from string, _ *smtp.MailOptions) error {
-	if !s.trusted {
+	if !s.authenticated {
 		return smtp.ErrAuthRequired
 	}
 	s.from = from
@@ -184,9 +184,9 @@ func (s *session) Mail(from string, _ *smtp.MailOptions) error {
 
 // Rcpt implements smtp.Session.
 func (s *session) Rcpt(to string, _ *smtp.RcptOptions) error {
-	if s.sink.Refuse != nil {
-		if refusal := s.sink.Refuse(to); refusal != nil {
-			return refusal
+	if s.sink.Reject != nil {
+		if err := s.sink.Reject(to); err != nil {
+			return err
 		}
 	}
 	s.to = append(s.to, to)
@@ -200,7 +200,7 @@ func (s *session) Data(r io.Reader) error {
 	if err != nil {
 		return unreadable
 	}
-	text, html, err := read(message)
+	text, html, err := readBody(message)
 	if err != nil {
 		return unreadable
 	}
@@ -208,20 +208,20 @@ func (s *session) Data(r io.Reader) error {
 	if err != nil {
 		return unreadable
 	}
-	s.sink.Add(Letter{
+	s.sink.Add(Message{
 		Received: time.Now().UTC(), From: s.from, To: s.to, Subject: subject,
 		Body: text, HTML: html, Header: message.Header,
 	})
 	return nil
 }
 
-// read returns what a message says as text and as HTML.
-func read(message *mail.Message) (text, html string, err error) {
-	kind, parameters, err := mime.ParseMediaType(message.Header.Get("Content-Type"))
+// readBody returns what a message says as text and as HTML.
+func readBody(message *mail.Message) (text, html string, err error) {
+	mediaType, parameters, err := mime.ParseMediaType(message.Header.Get("Content-Type"))
 	if err != nil {
 		return "", "", err
 	}
-	if kind == "text/plain" { // of a release that wrote no HTML
+	if mediaType == "text/plain" { // of a release that wrote no HTML
 		body, err := io.ReadAll(quotedprintable.NewReader(message.Body))
 		return strings.ReplaceAll(string(body), "\r\n", "\n"), "", err
 	}
@@ -242,19 +242,19 @@ func readParts(parts *multipart.Reader) (text, html string, err error) {
 		if err != nil {
 			return "", "", err
 		}
-		said := strings.ReplaceAll(string(body), "\r\n", "\n")
-		switch kind, parameters, _ := mime.ParseMediaType(part.Header.Get("Content-Type")); kind {
+		content := strings.ReplaceAll(string(body), "\r\n", "\n")
+		switch mediaType, parameters, _ := mime.ParseMediaType(part.Header.Get("Content-Type")); mediaType {
 		case "multipart/related":
 			if _, html, err = readParts(multipart.NewReader(bytes.NewReader(body), parameters["boundary"])); err != nil {
 				return "", "", err
 			}
 		case "text/html":
-			html = said
+			html = content
 		case "text/plain":
-			text = said
+			text = content
 		default:
 			id := strings.Trim(part.Header.Get("Content-ID"), "<>")
-			html = strings.ReplaceAll(html, "cid:"+id, "data:"+kind+";base64,"+strings.ReplaceAll(said, "\n", ""))
+			html = strings.ReplaceAll(html, "cid:"+id, "data:"+mediaType+";base64,"+strings.ReplaceAll(content, "\n", ""))
 		}
 	}
 }

@@ -26,10 +26,10 @@ type logoutToken struct {
 
 const eventLogout = "http://schemas.openid.net/event/backchannel-logout"
 
-// tell makes what tells an application that a session ended: where to post it, and the form. The address is empty when the
+// buildLogoutRequest makes what tells an application that a session ended: where to post it, and the form. The address is empty when the
 // application is gone or does not want to be told. Each call makes another token, because applications refuse one that they have
 // seen. Errors: KindUnavailable.
-func (s *Service) tell(ctx context.Context, message *directory.Message) (address, form string, err error) {
+func (s *Service) buildLogoutRequest(ctx context.Context, message *directory.Message) (uri, form string, err error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return "", "", err
@@ -41,7 +41,7 @@ func (s *Service) tell(ctx context.Context, message *directory.Message) (address
 	now := s.now()
 	token, err := s.sign(view, application, typeLogoutToken, logoutToken{
 		Issuer: s.issuer, Audience: application.ID, Subject: message.Subject, Session: message.Detail, ID: s.NewID(),
-		Issued: seconds(now), Expires: seconds(s.after(TokenLife)), Events: map[string]struct{}{eventLogout: {}},
+		Issued: unixSeconds(now), Expires: unixSeconds(s.fromNow(TokenLifetime)), Events: map[string]struct{}{eventLogout: {}},
 	})
 	if err != nil {
 		return "", "", err
@@ -59,11 +59,11 @@ func (s *Service) DeliverLogout(ctx context.Context, message *directory.Message)
 		}
 		s.outcomes.WithLabelValues("backchannel_logout", outcome).Inc()
 	}()
-	address, form, err := s.tell(ctx, message)
-	if err != nil || address == "" {
+	uri, form, err := s.buildLogoutRequest(ctx, message)
+	if err != nil || uri == "" {
 		return err
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, uri, strings.NewReader(form))
 	if err != nil {
 		return fmt.Errorf("application %s: its back-channel address is no address", message.Application)
 	}

@@ -26,10 +26,10 @@ const (
 var allScopes = []string{scopeOpenID, scopeProfile, scopeEmail, scopePhone, scopeOffline}
 
 // maxTeams bounds the teams in an ID token, which comes back in the address of a logout, and in a header; proxies take a few
-// KiB of either. maxTeamsAsked bounds those in a userinfo answer.
+// KiB of either. maxUserinfoTeams bounds those in a userinfo answer.
 const (
-	maxTeams      = 50
-	maxTeamsAsked = 1000
+	maxTeams         = 50
+	maxUserinfoTeams = 1000
 )
 
 // maxAttributeBytes bounds the attributes in an ID token, for the same reason.
@@ -43,31 +43,31 @@ const (
 // Claims are what an application may know of the person behind a session. Members are claims of OpenID Connect Core §5.1, and
 // of Back-Channel Logout §2.1 (sid) and IPSIE (session_expiry); organization, role and teams are ours.
 type Claims struct {
-	Subject       directory.ResourceID `json:"sub"`
-	Name          string               `json:"name,omitempty"`
-	UserName      string               `json:"preferred_username,omitempty"`
-	ReferenceID   string               `json:"reference_id,omitempty"`
-	GivenName     json.RawMessage      `json:"given_name,omitempty"`
-	FamilyName    json.RawMessage      `json:"family_name,omitempty"`
-	Locale        json.RawMessage      `json:"locale,omitempty"`
-	Zone          json.RawMessage      `json:"zoneinfo,omitempty"`
-	Attributes    directory.Attributes `json:"attributes,omitempty"`           // those on the application's list
-	AttributesCut bool                 `json:"attributes_truncated,omitempty"` // userinfo has more
-	Email         string               `json:"email,omitempty"`
-	EmailVerified *bool                `json:"email_verified,omitempty"`        // the address is in a domain of the organization's
-	Phone         string               `json:"phone_number,omitempty"`          // as of ITU-T E.164
-	PhoneVerified *bool                `json:"phone_number_verified,omitempty"` // a code that was sent to it came back
-	Organization  claimOrganization    `json:"organization"`
-	Role          directory.RoleID     `json:"organization_role"`
-	Roles         []directory.RoleID   `json:"organization_roles,omitempty"` // of the region's, beside it
-	Teams         []claimTeam          `json:"teams"`
-	TeamsCut      bool                 `json:"teams_truncated,omitempty"` // there are more than are listed
-	TeamsURL      string               `json:"teams_endpoint,omitempty"`  // where the access token asks for them
-	Session       directory.SessionID  `json:"sid"`
-	AuthTime      int64                `json:"auth_time"` // Unix seconds, as all times here
-	Methods       []string             `json:"amr,omitempty"`
-	Context       string               `json:"acr,omitempty"`
-	SessionExpiry int64                `json:"session_expiry"`
+	Subject             directory.ResourceID `json:"sub"`
+	Name                string               `json:"name,omitempty"`
+	UserName            string               `json:"preferred_username,omitempty"`
+	ReferenceID         string               `json:"reference_id,omitempty"`
+	GivenName           json.RawMessage      `json:"given_name,omitempty"`
+	FamilyName          json.RawMessage      `json:"family_name,omitempty"`
+	Locale              json.RawMessage      `json:"locale,omitempty"`
+	Zone                json.RawMessage      `json:"zoneinfo,omitempty"`
+	Attributes          directory.Attributes `json:"attributes,omitempty"`           // those on the application's list
+	AttributesTruncated bool                 `json:"attributes_truncated,omitempty"` // userinfo has more
+	Email               string               `json:"email,omitempty"`
+	EmailVerified       *bool                `json:"email_verified,omitempty"`        // the address is in a domain of the organization's
+	Phone               string               `json:"phone_number,omitempty"`          // as of ITU-T E.164
+	PhoneVerified       *bool                `json:"phone_number_verified,omitempty"` // a code that was sent to it came back
+	Organization        claimOrganization    `json:"organization"`
+	Role                directory.RoleID     `json:"organization_role"`
+	Roles               []directory.RoleID   `json:"organization_roles,omitempty"` // of the region's, beside it
+	Teams               []claimTeam          `json:"teams"`
+	TeamsTruncated      bool                 `json:"teams_truncated,omitempty"` // there are more than are listed
+	TeamsURL            string               `json:"teams_endpoint,omitempty"`  // where the access token asks for them
+	Session             directory.SessionID  `json:"sid"`
+	AuthTime            int64                `json:"auth_time"` // Unix seconds, as all times here
+	Methods             []string             `json:"amr,omitempty"`
+	Context             string               `json:"acr,omitempty"`
+	SessionExpiry       int64                `json:"session_expiry"`
 }
 
 type claimOrganization struct {
@@ -102,68 +102,68 @@ type idToken struct {
 	AccessHash string                  `json:"at_hash"`
 }
 
-// claimsOf derives the claims that an application gets with the scopes.
-func (s *Service) claimsOf(o *state.Organization, who Who, a *directory.Application, scopes []string, teams int) Claims {
-	access := o.Access(who.User, s.now())
+// buildClaims derives the claims that an application gets with the scopes.
+func (s *Service) buildClaims(o *state.Organization, principal Principal, a *directory.Application, scopes []string, teamLimit int) Claims {
+	access := o.Access(principal.User, s.now())
 	c := Claims{
-		Subject:      who.User.ID,
-		ReferenceID:  o.ReferenceID(directory.OfUser, string(who.User.ID)),
-		Attributes:   who.Organization.Disclose(who.User, a.Attributes),
-		Organization: organizationOf(who),
-		Role:         access.Role, Roles: access.Roles, Session: who.Session.ID, AuthTime: seconds(authTime(who.Session)),
-		Methods: who.Session.Methods, Context: who.Session.Context, SessionExpiry: seconds(who.Session.Expires),
+		Subject:      principal.User.ID,
+		ReferenceID:  o.ReferenceID(directory.ReferenceUser, string(principal.User.ID)),
+		Attributes:   principal.Organization.Disclose(principal.User, a.Attributes),
+		Organization: organizationClaim(principal),
+		Role:         access.Role, Roles: access.Roles, Session: principal.Session.ID, AuthTime: unixSeconds(authTime(principal.Session)),
+		Methods: principal.Session.Methods, Context: principal.Session.Context, SessionExpiry: unixSeconds(principal.Session.Expires),
 	}
-	c.Teams = teamsOf(&access, teams)
+	c.Teams = teamClaims(&access, teamLimit)
 	for i, team := range c.Teams {
-		c.Teams[i].ReferenceID = o.ReferenceID(directory.OfTeam, string(team.ID))
+		c.Teams[i].ReferenceID = o.ReferenceID(directory.ReferenceTeam, string(team.ID))
 	}
 	if len(c.Teams) < len(access.Teams) {
-		c.TeamsCut, c.TeamsURL = true, s.Region.URL+PathUserinfo
+		c.TeamsTruncated, c.TeamsURL = true, s.Region.URL+PathUserinfo
 	}
 	if slices.Contains(scopes, scopeProfile) {
-		c.Name, c.UserName = cmp.Or(who.User.DisplayName, who.User.UserName), who.User.UserName
-		p := who.Organization.Disclose(who.User, directory.ProfileAttributes)
+		c.Name, c.UserName = cmp.Or(principal.User.DisplayName, principal.User.UserName), principal.User.UserName
+		p := principal.Organization.Disclose(principal.User, directory.ProfileAttributes)
 		c.GivenName, c.FamilyName, c.Locale, c.Zone = p["given_name"], p["family_name"], p["locale"], p["zoneinfo"]
 	}
-	if email := who.User.Email(); email != "" && slices.Contains(scopes, scopeEmail) {
-		verified := who.Organization.Verifies(who.User)
+	if email := principal.User.Email(); email != "" && slices.Contains(scopes, scopeEmail) {
+		verified := principal.Organization.IsEmailVerified(principal.User)
 		c.Email, c.EmailVerified = email, &verified
 	}
 	if slices.Contains(scopes, scopePhone) {
-		if phone := o.PhoneNumber(who.User); phone.Number != "" {
+		if phone := o.PhoneNumber(principal.User); phone.Number != "" {
 			c.Phone, c.PhoneVerified = phone.Number, &phone.Confirmed
 		}
 	}
 	return c
 }
 
-// forToken leaves out the attributes that do not fit an ID token.
-func (c Claims) forToken() Claims {
+// trimForIDToken leaves out the attributes that do not fit an ID token.
+func (c Claims) trimForIDToken() Claims {
 	room := maxAttributeBytes
 	for _, name := range slices.Sorted(maps.Keys(c.Attributes)) {
 		if size := len(name) + len(c.Attributes[name]); size <= room {
 			room -= size
 		} else {
 			delete(c.Attributes, name)
-			c.AttributesCut = true
+			c.AttributesTruncated = true
 		}
 	}
 	return c
 }
 
-// organizationOf returns the organization, and what it decides for those whom it provisioned: all others have their telephone
+// organizationClaim returns the organization, and what it decides for those whom it provisioned: all others have their telephone
 // number from themselves.
-func organizationOf(who Who) claimOrganization {
-	c := claimOrganization{ID: who.Organization.ID, Slug: who.Organization.Slug, Name: who.Organization.Name, ReferenceID: who.Organization.ReferenceID}
-	if who.User.Source == directory.SourceSCIM {
-		phone := claimPhone(who.Organization.Phone)
+func organizationClaim(principal Principal) claimOrganization {
+	c := claimOrganization{ID: principal.Organization.ID, Slug: principal.Organization.Slug, Name: principal.Organization.Name, ReferenceID: principal.Organization.ReferenceID}
+	if principal.User.Source == directory.SourceSCIM {
+		phone := claimPhone(principal.Organization.Phone)
 		c.Phone = &phone
 	}
 	return c
 }
 
-// teamsOf returns a person's teams, by name; of more than limit those of the oldest groups.
-func teamsOf(access *directory.Access, limit int) []claimTeam {
+// teamClaims returns a person's teams, by name; of more than limit those of the oldest groups.
+func teamClaims(access *directory.Access, limit int) []claimTeam {
 	teams := make([]claimTeam, min(limit, len(access.Teams)))
 	for i := range teams {
 		team := &access.Teams[i]
@@ -187,10 +187,10 @@ func knownAuthTime(session *directory.Session) directory.Time {
 	return session.Created
 }
 
-func seconds(t directory.Time) int64 { return int64(t) / 1_000_000 }
+func unixSeconds(t directory.Time) int64 { return int64(t) / 1_000_000 }
 
-// halfHash is at_hash (OpenID Connect Core §3.1.3.6).
-func halfHash(token string) string {
+// accessTokenHash is at_hash (OpenID Connect Core §3.1.3.6).
+func accessTokenHash(token string) string {
 	sum := sha256.Sum256([]byte(token))
 	return base64.RawURLEncoding.EncodeToString(sum[:len(sum)/2])
 }

@@ -9,9 +9,9 @@
 //
 // Codes and access tokens are sealed: any node can open them and nothing is stored. A code buys tokens once, because the ledger
 // consumes it with the command that notes that the application knows of the session; from then on the application is told when
-// the session ends. ID tokens and access tokens live for TokenLife at most and never longer than the session, and an access
+// the session ends. ID tokens and access tokens live for TokenLifetime at most and never longer than the session, and an access
 // token is judged by the live session at every use: so a deactivation reaches applications at once where they ask, and within
-// TokenLife where they believe what they hold.
+// TokenLifetime where they believe what they hold.
 //
 // Refresh tokens are sealed too, and judged by the live session. Of those of public applications, which rotate, the session keeps
 // which one is next (directory.RefreshChain).

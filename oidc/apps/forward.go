@@ -46,44 +46,44 @@ func (i *Identity) Values() []string {
 // are ids with commas between. Errors: KindUnauthenticated; KindForbidden of a session that is for the console only; KindUnavailable when this
 // node cannot know.
 func (s *Service) Verify(ctx context.Context, session string) (identity Identity, err error) {
-	defer s.count("verify", &err)
-	who, err := s.Resolve(ctx, session)
+	defer s.countRequest("verify", &err)
+	principal, err := s.Resolve(ctx, session)
 	if err != nil {
 		return Identity{}, err
 	}
-	if why := who.shutOut(); why != "" {
-		return Identity{}, directory.Errorf(directory.KindForbidden, "", "%s", why)
+	if reason := principal.denialReason(); reason != "" {
+		return Identity{}, directory.Errorf(directory.KindForbidden, "", "%s", reason)
 	}
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return Identity{}, err
 	}
-	o, ok := view.Organization(who.Organization.ID)
+	o, ok := view.Organization(principal.Organization.ID)
 	if !ok {
 		return Identity{}, directory.Errorf(directory.KindUnauthenticated, "", "nobody is signed in")
 	}
-	name := who.User.DisplayName
+	name := principal.User.DisplayName
 	if name == "" {
-		name = who.User.UserName
+		name = principal.User.UserName
 	}
-	access := o.Access(who.User, s.now())
-	phone, verified := o.PhoneNumber(who.User), ""
+	access := o.Access(principal.User, s.now())
+	phone, verified := o.PhoneNumber(principal.User), ""
 	if phone.Number != "" {
 		verified = strconv.FormatBool(phone.Confirmed)
 	}
-	email := who.User.Email()
-	if who.User.EmailUnverified { // No header says whether the address is verified, and it may be a stranger's claim.
+	email := principal.User.Email()
+	if principal.User.EmailUnverified { // No header says whether the address is verified, and it may be a stranger's claim.
 		email = ""
 	}
 	return Identity{
-		User: string(who.User.ID), Email: url.PathEscape(email), Name: url.PathEscape(name),
-		Organization: string(who.Organization.ID), Role: string(access.Role), Teams: teamIDs(&access),
-		Session: string(who.Session.ID), Phone: phone.Number, PhoneVerified: verified,
+		User: string(principal.User.ID), Email: url.PathEscape(email), Name: url.PathEscape(name),
+		Organization: string(principal.Organization.ID), Role: string(access.Role), Teams: teamIDs(&access),
+		Session: string(principal.Session.ID), Phone: phone.Number, PhoneVerified: verified,
 	}, nil
 }
 
 func teamIDs(access *directory.Access) string {
-	teams := teamsOf(access, maxTeams)
+	teams := teamClaims(access, maxTeams)
 	if len(teams) == 0 {
 		return ""
 	}
@@ -101,24 +101,24 @@ func teamIDs(access *directory.Access) string {
 // StartURL is where a proxy sends people who have to sign in; it adds rd, where they wanted to go.
 func (s *Service) StartURL() string { return s.origin + PathStart }
 
-// maxReturn bounds an absolute address to go back to: it travels through the sign-in as a path of ours.
-const maxReturn = 700
+// maxReturnURL bounds an absolute address to go back to: it travels through the sign-in as a path of ours.
+const maxReturnURL = 700
 
-// ReturnsTo reports whether an absolute address is ours or an application's: its origin is that of our sign-in page, of a
+// IsAllowedReturnURL reports whether an absolute address is ours or an application's: its origin is that of our sign-in page, of a
 // redirect URI or of an initiate_login_uri. Errors: KindUnavailable.
-func (s *Service) ReturnsTo(ctx context.Context, address string) (bool, error) {
-	if len(address) > maxReturn || strings.ContainsFunc(address, unsafe) {
+func (s *Service) IsAllowedReturnURL(ctx context.Context, rawURL string) (bool, error) {
+	if len(rawURL) > maxReturnURL || strings.ContainsFunc(rawURL, isUnsafeInURL) {
 		return false, nil
 	}
-	u, err := url.Parse(address)
+	u, err := url.Parse(rawURL)
 	if err != nil || u.Opaque != "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" {
 		return false, nil
 	}
-	origin := originOf(address)
+	origin := originOf(rawURL)
 	if origin == "" || origin == s.origin {
 		return origin != "", nil
 	}
-	_, ok, err := s.find(ctx, func(view *state.View) bool {
+	_, ok, err := s.findInView(ctx, func(view *state.View) bool {
 		for application := range view.Applications() {
 			if originOf(application.InitiateURI) == origin {
 				return true
@@ -134,5 +134,5 @@ func (s *Service) ReturnsTo(ctx context.Context, address string) (bool, error) {
 	return ok, err
 }
 
-// unsafe finds what a browser reads otherwise than we do: spaces, controls, backslashes, and fragments that a redirect loses.
-func unsafe(r rune) bool { return r <= ' ' || r > '~' || r == '\\' || r == '#' }
+// isUnsafeInURL finds what a browser reads otherwise than we do: spaces, controls, backslashes, and fragments that a redirect loses.
+func isUnsafeInURL(r rune) bool { return r <= ' ' || r > '~' || r == '\\' || r == '#' }

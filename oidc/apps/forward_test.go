@@ -13,8 +13,8 @@ import (
 // The headers say who it is, in characters that a header can carry.
 func TestVerify(t *testing.T) {
 	h := newHarness(t)
-	h.group("g1", "Engineering, \r\n evil", rosa)
-	h.group("g2", "Administrators", rosa)
+	h.addGroup("g1", "Engineering, \r\n evil", rosa)
+	h.addGroup("g2", "Administrators", rosa)
 	cookie := h.signIn(rosa, time.Time{})
 	team := func(id directory.ResourceID) string {
 		return string(directory.AutomaticTeam(acme, id))
@@ -33,7 +33,7 @@ func TestVerify(t *testing.T) {
 	if len(apps.Headers()) != len(got.Values()) {
 		t.Error("headers and values differ in number")
 	}
-	if root, err := h.Verify(t.Context(), h.local("root@acme.example")); err != nil || root.Role != "owner" {
+	if root, err := h.Verify(t.Context(), h.signInLocally("root@acme.example")); err != nil || root.Role != "owner" {
 		t.Errorf("the root user: %+v, %v", root, err)
 	}
 	for name, test := range map[string]struct {
@@ -41,17 +41,17 @@ func TestVerify(t *testing.T) {
 		kind   directory.Kind
 	}{
 		"none": {"", directory.KindUnauthenticated}, "unknown": {"x", directory.KindUnauthenticated},
-		"break-glass": {h.local("fire@acme.example"), directory.KindForbidden},
+		"break-glass": {h.signInLocally("fire@acme.example"), directory.KindForbidden},
 	} {
 		if got, err := h.Verify(t.Context(), test.cookie); directory.KindOf(err) != test.kind || got != (apps.Identity{}) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}
-	h.Cut(true)
+	h.SetUnavailable(true)
 	if _, err := h.Verify(t.Context(), cookie); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("cut off: %v", err)
 	}
-	h.Cut(false)
+	h.SetUnavailable(false)
 	h.deactivate(rosa)
 	if _, err := h.Verify(t.Context(), cookie); directory.KindOf(err) != directory.KindUnauthenticated {
 		t.Errorf("deactivated: %v", err)
@@ -71,7 +71,7 @@ func TestMetadata(t *testing.T) {
 }
 
 // People go back to origins of applications only.
-func TestReturnsTo(t *testing.T) {
+func TestIsAllowedReturnURL(t *testing.T) {
 	h := newHarness(t)
 	for address, want := range map[string]bool{
 		"https://billing.example/":                            true,
@@ -102,7 +102,7 @@ func TestReturnsTo(t *testing.T) {
 		"https://:443":                                        false,
 		"https://billing.example/" + strings.Repeat("x", 700): false,
 	} {
-		if got, err := h.ReturnsTo(t.Context(), address); got != want || err != nil {
+		if got, err := h.IsAllowedReturnURL(t.Context(), address); got != want || err != nil {
 			t.Errorf("%q: %t, %v", address, got, err)
 		}
 	}
@@ -118,14 +118,14 @@ func FuzzReturnsTo(f *testing.F) {
 	}
 	h := newHarness(f)
 	f.Fuzz(func(t *testing.T, address string) {
-		ok, err := h.ReturnsTo(t.Context(), address)
+		ok, err := h.IsAllowedReturnURL(t.Context(), address)
 		if err != nil {
 			t.Fatal(err)
 		}
 		folded := strings.ToLower(address)
 		for _, origin := range []string{"https://billing.example", "https://spa.example", "https://login.eu.example.com"} {
-			rest, under := strings.CutPrefix(strings.Replace(folded, origin+":443", origin, 1), origin)
-			if under && (rest == "" || rest[0] == '/' || rest[0] == '?') {
+			rest, hasPrefix := strings.CutPrefix(strings.Replace(folded, origin+":443", origin, 1), origin)
+			if hasPrefix && (rest == "" || rest[0] == '/' || rest[0] == '?') {
 				return
 			}
 		}
@@ -140,7 +140,7 @@ func BenchmarkVerify(b *testing.B) {
 	h := newHarness(b)
 	for i := range 10 {
 		id := directory.ResourceID(rune('a' + i))
-		h.group(id, "Group "+string(id), rosa)
+		h.addGroup(id, "Group "+string(id), rosa)
 	}
 	cookie := h.signIn(rosa, time.Time{})
 	for b.Loop() {
@@ -153,7 +153,7 @@ func BenchmarkVerify(b *testing.B) {
 // BenchmarkUserinfo is what an application's question costs besides HTTP.
 func BenchmarkUserinfo(b *testing.B) {
 	h := newHarness(b)
-	access := h.tokens(h.signIn(rosa, time.Time{})).Access.Reveal()
+	access := h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal()
 	for b.Loop() {
 		if _, err := h.Userinfo(b.Context(), access); err != nil {
 			b.Fatal(err)

@@ -23,35 +23,35 @@ var keyUses = []directory.KeyUse{directory.KeyIDToken, directory.KeyIDTokenRSA}
 // algorithms are those that applications choose from.
 var algorithms = []jose.SignatureAlgorithm{directory.AlgorithmEC, directory.AlgorithmRSA}
 
-// keys remembers opened private keys by kid: opening one costs more than a signature.
-type keys struct {
-	mu     sync.Mutex // guards what follows
-	opened map[string]crypto.Signer
+// signerCache remembers opened private keys by kid: opening one costs more than a signature.
+type signerCache struct {
+	mu      sync.Mutex // guards what follows
+	signers map[string]crypto.Signer
 }
 
 // keyPlace is where the private part of a signing key is sealed, see directory.SigningKey.
-func (s *Service) keyPlace(id string) seal.Place {
-	return directory.SigningKeyRow(id).In(s.Identity.Region, s.Identity.Cluster, "")
+func (s *Service) keyPlace(id string) seal.Scope {
+	return directory.SigningKeyRow(id).SealContext(s.Identity.Region, s.Identity.Cluster, "")
 }
 
 // signingKey returns the key to sign with now, and its kid. A job of the leader makes the keys; a new region has none for a
 // moment.
 func (s *Service) signingKey(view *state.View, use directory.KeyUse) (crypto.Signer, string, error) {
-	key, ok := directory.Signer(view.SigningKeys(use), s.now())
+	key, ok := directory.ActiveSigningKey(view.SigningKeys(use), s.now())
 	if !ok {
 		return nil, "", directory.Unavailable(time.Second, nil, "the region has no signing key yet")
 	}
-	signer, err := s.open(key)
+	signer, err := s.loadSigner(key)
 	if err != nil {
 		return nil, "", &directory.Error{Kind: directory.KindInternal, Err: fmt.Errorf("signing key %s: %w", key.ID, err)}
 	}
 	return signer, key.ID, nil
 }
 
-func (s *Service) open(key *directory.SigningKey) (crypto.Signer, error) {
+func (s *Service) loadSigner(key *directory.SigningKey) (crypto.Signer, error) {
 	s.keys.mu.Lock()
 	defer s.keys.mu.Unlock()
-	if signer, ok := s.keys.opened[key.ID]; ok {
+	if signer, ok := s.keys.signers[key.ID]; ok {
 		return signer, nil
 	}
 	private, err := s.Keyring.Open(s.keyPlace(key.ID), key.Private)
@@ -62,10 +62,10 @@ func (s *Service) open(key *directory.SigningKey) (crypto.Signer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.keys.opened == nil || len(s.keys.opened) >= len(keyUses)*directory.MaxSigningKeys {
-		s.keys.opened = make(map[string]crypto.Signer)
+	if s.keys.signers == nil || len(s.keys.signers) >= len(keyUses)*directory.MaxSigningKeys {
+		s.keys.signers = make(map[string]crypto.Signer)
 	}
-	s.keys.opened[key.ID] = signer
+	s.keys.signers[key.ID] = signer
 	return signer, nil
 }
 
@@ -75,27 +75,27 @@ func (s *Service) sign(view *state.View, a *directory.Application, typ string, c
 	if err != nil {
 		return "", err
 	}
-	text, err := signWith(key, a.KeyUse().Algorithm(), kid, typ, claims)
+	text, err := signJWT(key, a.KeyUse().Algorithm(), kid, typ, claims)
 	if err != nil {
 		return "", &directory.Error{Kind: directory.KindInternal, Err: fmt.Errorf("sign: %w", err)}
 	}
 	return text, nil
 }
 
-// steady is a key that gives the same signature for the same claims (RFC 6979), so that any node can repeat an answer.
-type steady struct{ crypto.Signer }
+// deterministicSigner is a key that gives the same signature for the same claims (RFC 6979), so that any node can repeat an answer.
+type deterministicSigner struct{ crypto.Signer }
 
-func (k steady) Sign(_ io.Reader, digest []byte, options crypto.SignerOpts) ([]byte, error) {
+func (k deterministicSigner) Sign(_ io.Reader, digest []byte, options crypto.SignerOpts) ([]byte, error) {
 	return k.Signer.Sign(nil, digest, options)
 }
 
-func signWith(key crypto.Signer, algorithm, kid, typ string, claims any) (string, error) {
+func signJWT(key crypto.Signer, algorithm, kid, typ string, claims any) (string, error) {
 	payload, err := json.Marshal(claims)
 	if err != nil {
 		return "", err
 	}
 	options := new(jose.SignerOptions).WithType(jose.ContentType(typ)).WithHeader(jose.HeaderKey("kid"), kid)
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(algorithm), Key: cryptosigner.Opaque(steady{key})}, options)
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(algorithm), Key: cryptosigner.Opaque(deterministicSigner{key})}, options)
 	if err != nil {
 		return "", err
 	}
@@ -106,8 +106,8 @@ func signWith(key crypto.Signer, algorithm, kid, typ string, claims any) (string
 	return signed.CompactSerialize()
 }
 
-// hint is what an ID token of ours says, whatever its age.
-type hint struct {
+// idTokenHint is what an ID token of ours says, whatever its age.
+type idTokenHint struct {
 	Issuer   string                  `json:"iss"`
 	Subject  directory.ResourceID    `json:"sub"`
 	Audience directory.ApplicationID `json:"aud"`
@@ -116,18 +116,18 @@ type hint struct {
 
 const maxHintToken = 32 << 10 // bytes
 
-// readHint reads an id_token_hint: any ID token that a key of ours signed, expired ones included (RP-Initiated Logout §2).
-func (s *Service) readHint(view *state.View, text string) (hint, bool) {
+// verifyIDTokenHint reads an id_token_hint: any ID token that a key of ours signed, expired ones included (RP-Initiated Logout §2).
+func (s *Service) verifyIDTokenHint(view *state.View, text string) (idTokenHint, bool) {
 	if text == "" || len(text) > maxHintToken {
-		return hint{}, false
+		return idTokenHint{}, false
 	}
 	token, err := jose.ParseSignedCompact(text, algorithms)
 	if err != nil || len(token.Signatures) != 1 {
-		return hint{}, false
+		return idTokenHint{}, false
 	}
 	header := token.Signatures[0].Protected
 	if header.ExtraHeaders[jose.HeaderType] != typeIDToken {
-		return hint{}, false
+		return idTokenHint{}, false
 	}
 	for _, key := range slices.Concat(view.SigningKeys(directory.KeyIDToken), view.SigningKeys(directory.KeyIDTokenRSA)) {
 		var public jose.JSONWebKey
@@ -135,11 +135,11 @@ func (s *Service) readHint(view *state.View, text string) (hint, bool) {
 			continue
 		}
 		payload, err := token.Verify(public)
-		var h hint
+		var h idTokenHint
 		if err != nil || json.Unmarshal(payload, &h) != nil || h.Issuer != s.issuer {
-			return hint{}, false
+			return idTokenHint{}, false
 		}
 		return h, true
 	}
-	return hint{}, false
+	return idTokenHint{}, false
 }

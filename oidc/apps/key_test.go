@@ -16,47 +16,47 @@ import (
 	"domicile/oidc/apps"
 )
 
-// signedBy checks a token's signature, and returns its algorithm and key.
-func (h *harness) signedBy(text string) string {
+// algorithmAndKeyID checks a token's signature, and returns its algorithm and key.
+func (h *harness) algorithmAndKeyID(text string) string {
 	h.t.Helper()
-	h.claims(text)
+	h.verifyJWT(text)
 	token, _ := jose.ParseSignedCompact(text, []jose.SignatureAlgorithm{jose.ES256, jose.RS256})
 	return token.Signatures[0].Protected.Algorithm + " " + token.Signatures[0].Protected.KeyID
 }
 
 // An application that chooses RS256 has it at once, with a key set that it fetched before, in all that is signed for it.
-func TestToken_RS256(t *testing.T) {
+func TestToken_usesRS256WhenConfigured(t *testing.T) {
 	h := newHarness(t)
-	ec, rsa := h.FSM.View().SigningKeys(directory.KeyIDToken)[0], h.keyFor(directory.KeyIDTokenRSA)
+	ec, rsa := h.FSM.View().SigningKeys(directory.KeyIDToken)[0], h.addSigningKeyFor(directory.KeyIDTokenRSA)
 	if set, err := h.KeySet(t.Context()); err != nil || len(set.Keys) != 1 {
 		t.Fatalf("keys while no application wants RS256: %s, %v", set.Keys, err)
 	}
 	cookie := h.signIn(rosa, h.Now())
-	before := h.tokens(cookie).ID.Reveal()
-	address, posts := receiver(t, http.StatusOK)
-	h.choose(billing, func(a *directory.ApplicationFields) { a.Algorithm, a.BackChannelURI = "RS256", address })
+	before := h.obtainTokens(cookie).ID.Reveal()
+	address, posts := startLogoutReceiver(t, http.StatusOK)
+	h.updateApplication(billing, func(a *directory.ApplicationFields) { a.Algorithm, a.BackChannelURI = "RS256", address })
 	if set, err := h.KeySet(t.Context()); err != nil || len(set.Keys) != 2 || string(set.Keys[0]) != ec.Public || !strings.Contains(string(set.Keys[1]), rsa) {
 		t.Fatalf("keys %s, %v", set.Keys, err)
 	}
-	after := h.tokens(cookie).ID.Reveal()
-	if h.signedBy(before) != "ES256 "+ec.ID || h.signedBy(after) != "RS256 "+rsa {
-		t.Errorf("signed by %s, then by %s", h.signedBy(before), h.signedBy(after))
+	after := h.obtainTokens(cookie).ID.Reveal()
+	if h.algorithmAndKeyID(before) != "ES256 "+ec.ID || h.algorithmAndKeyID(after) != "RS256 "+rsa {
+		t.Errorf("signed by %s, then by %s", h.algorithmAndKeyID(before), h.algorithmAndKeyID(after))
 	}
 	for _, hint := range []string{before, after} {
-		if bye, err := h.Logout(t.Context(), cookie, url.Values{"id_token_hint": {hint}}); err != nil || bye.Ask {
-			t.Errorf("%s is no hint: %+v, %v", h.signedBy(hint), bye, err)
+		if res, err := h.Logout(t.Context(), cookie, url.Values{"id_token_hint": {hint}}); err != nil || res.NeedsConfirmation {
+			t.Errorf("%s is no hint: %+v, %v", h.algorithmAndKeyID(hint), res, err)
 		}
 	}
 	if err := h.DeliverLogout(t.Context(), &directory.Message{Application: billing, Subject: "rosa", Detail: "sid"}); err != nil {
 		t.Fatal(err)
 	}
-	if got := h.signedBy(strings.TrimPrefix(posts()[0], "logout_token=")); got != "RS256 "+rsa {
+	if got := h.algorithmAndKeyID(strings.TrimPrefix(posts()[0], "logout_token=")); got != "RS256 "+rsa {
 		t.Errorf("the logout is signed by %s", got)
 	}
 
-	next := h.keyFor(directory.KeyIDTokenRSA)
+	next := h.addSigningKeyFor(directory.KeyIDTokenRSA)
 	for _, want := range []string{rsa, next} {
-		if got := h.signedBy(h.tokens(cookie).ID.Reveal()); got != "RS256 "+want {
+		if got := h.algorithmAndKeyID(h.obtainTokens(cookie).ID.Reveal()); got != "RS256 "+want {
 			t.Errorf("signed by %s, want %s", got, want)
 		}
 		h.Advance(time.Hour + time.Minute)
@@ -64,7 +64,7 @@ func TestToken_RS256(t *testing.T) {
 }
 
 // Discovery names every claim, and all else that is offered.
-func TestMetadata_namesAll(t *testing.T) {
+func TestMetadata_listsSupportedFeatures(t *testing.T) {
 	h := newHarness(t)
 	want := []string{"iss", "aud", "iat", "exp", "nonce", "at_hash"}
 	for field := range reflect.TypeFor[apps.Claims]().Fields() {

@@ -12,13 +12,13 @@ import (
 	"domicile/oidc/apps"
 )
 
-// laggard is a node that has not applied the newest commands: its local view is an old one.
-type laggard struct {
+// laggingViewer is a node that has not applied the newest commands: its local view is an old one.
+type laggingViewer struct {
 	*harness
 	old *state.View
 }
 
-func (l laggard) View(ctx context.Context, f state.Freshness) (*state.View, error) {
+func (l laggingViewer) View(ctx context.Context, f state.Freshness) (*state.View, error) {
 	if f == state.Local() {
 		return l.old, nil
 	}
@@ -26,25 +26,25 @@ func (l laggard) View(ctx context.Context, f state.Freshness) (*state.View, erro
 }
 
 // A session that a node learns of after the request is not one that was opened for it.
-func TestAuthorize_loginIsObeyedOnANodeThatLags(t *testing.T) {
+func TestAuthorize_enforcesPromptOnLaggingNode(t *testing.T) {
 	h := newHarness(t)
-	behind := laggard{h, h.FSM.View()}
+	lagging := laggingViewer{h, h.FSM.View()}
 	cookie := h.signIn(rosa, h.Now())
 	node := apps.New(apps.Deps{
-		Proposer: h, Viewer: behind, Keyring: h.ring, Identity: identity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolve,
+		Proposer: h, Viewer: lagging, Keyring: h.ring, Identity: identity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolve,
 		HTTP: http.DefaultClient, Region: directory.Region{ID: "eu", URL: "https://eu.example.com", LoginURL: "https://login.eu.example.com/login"},
 	})
 	for name, pairs := range map[string][]string{
 		"login":   {"prompt", "login"},
 		"account": {"prompt", "select_account"},
 	} {
-		next, err := node.Authorize(t.Context(), cookie, asks(pairs...))
+		next, err := node.Authorize(t.Context(), cookie, authorizeParams(pairs...))
 		if err != nil || next.Location != "" || next.Request == "" {
 			t.Errorf("%s: %+v, %v: want a sign-in", name, next, err)
 		}
 		h.Advance(time.Second)
-		if answered, err := node.Resume(t.Context(), h.signIn(rosa, h.Now()), next.Request); err != nil || answered.Location == "" {
-			t.Errorf("%s: after the sign-in %+v, %v: want the application", name, answered, err)
+		if resumed, err := node.Resume(t.Context(), h.signIn(rosa, h.Now()), next.Request); err != nil || resumed.Location == "" {
+			t.Errorf("%s: after the sign-in %+v, %v: want the application", name, resumed, err)
 		}
 	}
 }

@@ -10,20 +10,20 @@ import (
 	"domicile/fsm/state"
 )
 
-// Goodbye is what a logout request of an application comes to.
-type Goodbye struct {
-	// Ask: the person has to say that this is wanted, because no ID token of this very session confirms it.
-	Ask bool
-	// Elsewhere: the logout is about a session that this browser does not have. The browser's own session, if any, must stay.
-	Elsewhere bool
+// LogoutResult is what a logout request of an application comes to.
+type LogoutResult struct {
+	// NeedsConfirmation: the person has to say that this is wanted, because no ID token of this very session confirms it.
+	NeedsConfirmation bool
+	// OtherSession: the logout is about a session that this browser does not have. The browser's own session, if any, must stay.
+	OtherSession bool
 	// Location is the application's address to go to when the session has ended; empty: stay here.
 	Location string
-	// Kept is Location for a browser that first goes to its identity provider: to be kept there and given to Onward when it is
+	// SealedLocation is Location for a browser that first goes to its identity provider: to be kept there and given to Onward when it is
 	// back. Empty where there is no Location, or where it does not fit a cookie.
-	Kept string
+	SealedLocation string
 	// Application and Person are what to call them when asking; Application is empty where none is named.
 	Application string
-	Person      string
+	DisplayName string
 	// Parameters are to be sent back with the answer.
 	Parameters url.Values
 }
@@ -31,104 +31,104 @@ type Goodbye struct {
 // fieldSession is the parameter of the question's form that has a sealed hinted.
 const fieldSession = "session"
 
-// hinted is the session of an id_token_hint that the person is asked about. The form has it in place of the token, which names the
+// logoutTarget is the session of an id_token_hint that the person is asked about. The form has it in place of the token, which names the
 // person.
-type hinted struct {
-	Session   directory.SessionID `json:"sid"`
-	Elsewhere bool                `json:"elsewhere,omitempty"`
+type logoutTarget struct {
+	Session      directory.SessionID `json:"sid"`
+	OtherSession bool                `json:"elsewhere,omitempty"`
 }
 
-// farewell is where an application wants a browser after a logout, sealed.
-type farewell struct {
+// postLogoutRedirect is where an application wants a browser after a logout, sealed.
+type postLogoutRedirect struct {
 	Application directory.ApplicationID `json:"app"`
 	Redirect    string                  `json:"uri"`
 	State       string                  `json:"state,omitempty"`
 	Expires     directory.Time          `json:"exp"`
 }
 
-func (f *farewell) location() string {
-	answer := make(url.Values)
-	if f.State != "" {
-		answer.Set("state", f.State)
+func (r *postLogoutRedirect) location() string {
+	query := make(url.Values)
+	if r.State != "" {
+		query.Set("state", r.State)
 	}
-	return withQuery(f.Redirect, answer)
+	return withQuery(r.Redirect, query)
 }
 
 // Logout judges a logout request (OpenID Connect RP-Initiated Logout §2) of a browser with this session cookie. The caller ends
 // the browser's session, or asks and calls ConfirmLogout. Errors: *authserver.Error without Redirect; KindUnavailable.
-func (s *Service) Logout(ctx context.Context, session string, values url.Values) (bye Goodbye, err error) {
-	defer s.count("logout", &err)
-	if fault := authserver.Once(values); fault != nil {
-		return Goodbye{}, fault
+func (s *Service) Logout(ctx context.Context, session string, values url.Values) (res LogoutResult, err error) {
+	defer s.countRequest("logout", &err)
+	if authErr := authserver.RejectDuplicates(values); authErr != nil {
+		return LogoutResult{}, authErr
 	}
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
-		return Goodbye{}, err
+		return LogoutResult{}, err
 	}
-	hint, verified := s.readHint(view, values.Get("id_token_hint"))
+	hint, verified := s.verifyIDTokenHint(view, values.Get("id_token_hint"))
 	id := directory.ApplicationID(values.Get("client_id"))
 	switch {
 	case verified && id != "" && id != hint.Audience:
-		return Goodbye{}, authserver.Refuse(authserver.CodeInvalidRequest, "client_id is not the application of id_token_hint")
+		return LogoutResult{}, authserver.NewError(authserver.CodeInvalidRequest, "client_id is not the application of id_token_hint")
 	case verified:
 		id = hint.Audience
 	}
-	if fault := s.destination(view, id, values, &bye); fault != nil {
-		return Goodbye{}, fault
+	if authErr := s.setPostLogoutRedirect(view, id, values, &res); authErr != nil {
+		return LogoutResult{}, authErr
 	}
-	who, err := s.Resolve(ctx, session)
+	principal, err := s.Resolve(ctx, session)
 	if err != nil && directory.KindOf(err) != directory.KindUnauthenticated {
-		return Goodbye{}, err
+		return LogoutResult{}, err
 	}
 	if err == nil {
-		bye.Ask = !verified || hint.Session != who.Session.ID
-		bye.Person = who.User.DisplayName
+		res.NeedsConfirmation = !verified || hint.Session != principal.Session.ID
+		res.DisplayName = principal.User.DisplayName
 	}
-	if !verified || err == nil && !bye.Ask {
-		return bye, nil
+	if !verified || err == nil && !res.NeedsConfirmation {
+		return res, nil
 	}
-	other, err := s.liveSession(ctx, hint.Session)
+	other, err := s.findLiveSession(ctx, hint.Session)
 	if err != nil || other == nil {
-		return bye, err
+		return res, err
 	}
 	// ID tokens appear in addresses and logs, so following a link that has one must not end a session.
-	bye.Ask = true
-	if who.Session == nil || who.Session.Organization != other.Organization || who.Session.User != other.User {
-		bye.Elsewhere, bye.Person = true, ""
+	res.NeedsConfirmation = true
+	if principal.Session == nil || principal.Session.Organization != other.Organization || principal.Session.User != other.User {
+		res.OtherSession, res.DisplayName = true, ""
 	}
-	sealed, err := sealText(s.farewells, hinted{other.ID, bye.Elsewhere}, fieldSession)
-	bye.Parameters.Set(fieldSession, sealed)
-	return bye, err
+	sealed, err := sealJSON(s.logouts, logoutTarget{other.ID, res.OtherSession}, fieldSession)
+	res.Parameters.Set(fieldSession, sealed)
+	return res, err
 }
 
 // ConfirmLogout takes the Parameters of a question that the person has confirmed, and ends the session of the request's
 // id_token_hint. The caller ends the browser's session, unless Elsewhere is set. Errors: as for Logout.
-func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.Values) (Goodbye, error) {
-	bye, err := s.Logout(ctx, session, values)
+func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.Values) (LogoutResult, error) {
+	res, err := s.Logout(ctx, session, values)
 	if err != nil || !values.Has(fieldSession) {
-		return bye, err
+		return res, err
 	}
-	var asked hinted
-	if openText(s.farewells, values.Get(fieldSession), fieldSession, &asked) != nil {
-		return Goodbye{}, authserver.Refuse(authserver.CodeInvalidRequest, "the form is damaged; sign out again")
+	var target logoutTarget
+	if openJSON(s.logouts, values.Get(fieldSession), fieldSession, &target) != nil {
+		return LogoutResult{}, authserver.NewError(authserver.CodeInvalidRequest, "the form is damaged; sign out again")
 	}
-	bye.Elsewhere = asked.Elsewhere
-	other, err := s.liveSession(ctx, asked.Session)
+	res.OtherSession = target.OtherSession
+	other, err := s.findLiveSession(ctx, target.Session)
 	if err != nil || other == nil {
-		return bye, err
+		return res, err
 	}
 	result, err := s.Proposer.Propose(ctx, command.Command{
 		Organization: other.Organization, Actor: "user:" + string(other.User), Payload: &command.CloseSession{Hash: other.Hash},
 	})
 	if err != nil {
-		return Goodbye{}, err
+		return LogoutResult{}, err
 	}
-	return bye, result.Err()
+	return res, result.Err()
 }
 
-// liveSession finds a session by its id. It returns nil if the session has ended. Errors: KindUnavailable.
-func (s *Service) liveSession(ctx context.Context, id directory.SessionID) (*directory.Session, error) {
-	view, found, err := s.find(ctx, func(view *state.View) bool {
+// findLiveSession finds a session by its id. It returns nil if the session has ended. Errors: KindUnavailable.
+func (s *Service) findLiveSession(ctx context.Context, id directory.SessionID) (*directory.Session, error) {
+	view, found, err := s.findInView(ctx, func(view *state.View) bool {
 		session, ok := view.SessionByID(id)
 		return ok && !session.Expired(s.now())
 	})
@@ -139,48 +139,48 @@ func (s *Service) liveSession(ctx context.Context, id directory.SessionID) (*dir
 	return session, nil
 }
 
-// destination finds out where to go afterwards.
-func (s *Service) destination(view *state.View, id directory.ApplicationID, values url.Values, bye *Goodbye) *authserver.Error {
-	bye.Parameters = make(url.Values)
+// setPostLogoutRedirect finds out where to go afterwards.
+func (s *Service) setPostLogoutRedirect(view *state.View, id directory.ApplicationID, values url.Values, res *LogoutResult) *authserver.Error {
+	res.Parameters = make(url.Values)
 	application, known := view.Application(id)
 	if known {
-		bye.Application = application.Name
-		bye.Parameters.Set("client_id", string(id))
+		res.Application = application.Name
+		res.Parameters.Set("client_id", string(id))
 	}
-	redirect, echo := values.Get("post_logout_redirect_uri"), values.Get("state")
+	redirect, stateParam := values.Get("post_logout_redirect_uri"), values.Get("state")
 	if redirect == "" {
 		return nil
 	}
-	if !known || !application.Registered(application.LogoutURIs, redirect) {
-		return authserver.Refuse(authserver.CodeInvalidRequest, "post_logout_redirect_uri is not one of those that were registered for this application")
+	if !known || !application.IsRegisteredURI(application.LogoutURIs, redirect) {
+		return authserver.NewError(authserver.CodeInvalidRequest, "post_logout_redirect_uri is not one of those that were registered for this application")
 	}
-	f := farewell{Application: id, Redirect: redirect, Expires: s.after(RequestLife)}
-	bye.Parameters.Set("post_logout_redirect_uri", redirect)
-	if echo != "" && len(echo) <= maxState {
-		bye.Parameters.Set("state", echo)
-		f.State = echo
+	target := postLogoutRedirect{Application: id, Redirect: redirect, Expires: s.fromNow(RequestLifetime)}
+	res.Parameters.Set("post_logout_redirect_uri", redirect)
+	if stateParam != "" && len(stateParam) <= maxState {
+		res.Parameters.Set("state", stateParam)
+		target.State = stateParam
 	}
-	bye.Location = f.location()
-	if kept, err := sealText(s.farewells, f, ""); err == nil && len(kept) <= maxKept {
-		bye.Kept = kept
+	res.Location = target.location()
+	if sealed, err := sealJSON(s.logouts, target, ""); err == nil && len(sealed) <= maxPendingSize {
+		res.SealedLocation = sealed
 	}
 	return nil
 }
 
-// Onward returns where a browser goes that was at its identity provider to be signed out: the Location of what was kept, if it is
-// not older than RequestLife and the application still has that address; else nothing.
-func (s *Service) Onward(ctx context.Context, kept string) string {
-	var f farewell
-	if err := openText(s.farewells, kept, "", &f); err != nil || s.now() >= f.Expires {
+// ResumeLogout returns where a browser goes that was at its identity provider to be signed out: the Location of what was kept, if it is
+// not older than RequestLifetime and the application still has that address; else nothing.
+func (s *Service) ResumeLogout(ctx context.Context, sealed string) string {
+	var target postLogoutRedirect
+	if err := openJSON(s.logouts, sealed, "", &target); err != nil || s.now() >= target.Expires {
 		return ""
 	}
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return ""
 	}
-	application, ok := view.Application(f.Application)
-	if !ok || !application.Registered(application.LogoutURIs, f.Redirect) {
+	application, ok := view.Application(target.Application)
+	if !ok || !application.IsRegisteredURI(application.LogoutURIs, target.Redirect) {
 		return ""
 	}
-	return f.location()
+	return target.location()
 }

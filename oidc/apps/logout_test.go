@@ -21,14 +21,14 @@ import (
 func TestLogout(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
-	hint := h.tokens(cookie).ID.Reveal()
-	foreign := h.tokens(h.signIn(other(h), time.Time{})).ID.Reveal()
+	hint := h.obtainTokens(cookie).ID.Reveal()
+	foreign := h.obtainTokens(h.signIn(addOtherUser(h), time.Time{})).ID.Reveal()
 	h.Advance(time.Hour)
-	address, posts := receiver(t, http.StatusOK)
-	h.put(&command.PutApplication{
+	address, posts := startLogoutReceiver(t, http.StatusOK)
+	h.putApplication(&command.PutApplication{
 		ID:                billing,
 		SecretHash:        seal.HashToken(secret),
-		ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, LogoutURIs: []string{afterwards}, BackChannelURI: address},
+		ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, LogoutURIs: []string{postLogoutURI}, BackChannelURI: address},
 	})
 	message := &directory.Message{Application: billing, Subject: string(rosa), Detail: string(h.session(cookie).ID)}
 	if err := h.DeliverLogout(t.Context(), message); err != nil {
@@ -36,108 +36,108 @@ func TestLogout(t *testing.T) {
 	}
 	logoutToken := strings.TrimPrefix(posts()[0], "logout_token=")
 	for name, test := range map[string]struct {
-		cookie   string
-		values   url.Values
-		ask      bool
-		location string
+		cookie           string
+		values           url.Values
+		wantConfirmation bool
+		location         string
 	}{
 		"hint":               {cookie, url.Values{"id_token_hint": {hint}}, false, ""},
-		"hint and address":   {cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {afterwards}}, false, afterwards},
-		"state":              {cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {afterwards}, "state": {"a&b"}}, false, afterwards + "?state=a%26b"},
+		"hint and address":   {cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI}}, false, postLogoutURI},
+		"state":              {cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI}, "state": {"a&b"}}, false, postLogoutURI + "?state=a%26b"},
 		"state alone":        {cookie, url.Values{"id_token_hint": {hint}, "state": {"x"}}, false, ""},
 		"another session's":  {h.signIn(rosa, time.Time{}), url.Values{"id_token_hint": {hint}}, true, ""},
 		"another person's":   {cookie, url.Values{"id_token_hint": {foreign}}, true, ""},
 		"a logout token":     {cookie, url.Values{"id_token_hint": {logoutToken}}, true, ""},
 		"changed":            {cookie, url.Values{"id_token_hint": {hint[:len(hint)-4] + "AAAA"}}, true, ""},
 		"nothing":            {cookie, url.Values{}, true, ""},
-		"client and address": {cookie, url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {afterwards}}, true, afterwards},
-		"nobody signed in":   {"", url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {afterwards}}, false, afterwards},
+		"client and address": {cookie, url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {postLogoutURI}}, true, postLogoutURI},
+		"nobody signed in":   {"", url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {postLogoutURI}}, false, postLogoutURI},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bye, err := h.Logout(t.Context(), test.cookie, test.values)
-			if err != nil || bye.Ask != test.ask || bye.Location != test.location {
-				t.Errorf("%+v, %v", bye, err)
+			res, err := h.Logout(t.Context(), test.cookie, test.values)
+			if err != nil || res.NeedsConfirmation != test.wantConfirmation || res.Location != test.location {
+				t.Errorf("%+v, %v", res, err)
 			}
-			if onward := h.node(h.ring).Onward(t.Context(), bye.Kept); onward != test.location || (bye.Kept == "") != (test.location == "") {
-				t.Errorf("by way of the identity provider to %q", onward)
+			if location := h.newNode(h.ring).ResumeLogout(t.Context(), res.SealedLocation); location != test.location || (res.SealedLocation == "") != (test.location == "") {
+				t.Errorf("by way of the identity provider to %q", location)
 			}
-			if !bye.Ask {
+			if !res.NeedsConfirmation {
 				return
 			}
 			// The answer to the question leads to the same place.
-			again, err := h.Logout(t.Context(), "", bye.Parameters)
-			if err != nil || again.Location != test.location {
-				t.Errorf("after the question: %+v, %v", again, err)
+			confirmed, err := h.Logout(t.Context(), "", res.Parameters)
+			if err != nil || confirmed.Location != test.location {
+				t.Errorf("after the question: %+v, %v", confirmed, err)
 			}
 		})
 	}
 	for name, values := range map[string]url.Values{
-		"no application":       {"post_logout_redirect_uri": {afterwards}},
-		"another application":  {"post_logout_redirect_uri": {afterwards}, "client_id": {"nobody"}},
-		"not registered":       {"id_token_hint": {hint}, "post_logout_redirect_uri": {afterwards + "/"}},
+		"no application":       {"post_logout_redirect_uri": {postLogoutURI}},
+		"another application":  {"post_logout_redirect_uri": {postLogoutURI}, "client_id": {"nobody"}},
+		"not registered":       {"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI + "/"}},
 		"a redirect URI":       {"id_token_hint": {hint}, "post_logout_redirect_uri": {callback}},
 		"evil":                 {"id_token_hint": {hint}, "post_logout_redirect_uri": {"https://evil.example/"}},
 		"hint of another":      {"id_token_hint": {hint}, "client_id": {string(spa)}},
 		"given twice":          {"id_token_hint": {hint, hint}},
-		"changed, with an URI": {"id_token_hint": {hint[:len(hint)-4] + "AAAA"}, "post_logout_redirect_uri": {afterwards}},
+		"changed, with an URI": {"id_token_hint": {hint[:len(hint)-4] + "AAAA"}, "post_logout_redirect_uri": {postLogoutURI}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Logout(t.Context(), cookie, values)
-			wantFault(t, err, authserver.CodeInvalidRequest, false)
+			wantOAuthError(t, err, authserver.CodeInvalidRequest, false)
 		})
 	}
-	h.Cut(true)
+	h.SetUnavailable(true)
 	if _, err := h.Logout(t.Context(), cookie, url.Values{}); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("cut off: %v", err)
 	}
 }
 
 // Where an application wants a browser after its provider's logout is sealed, for a while, and has to be the application's still.
-func TestOnward(t *testing.T) {
+func TestResumeLogout(t *testing.T) {
 	h := newHarness(t)
-	leaving := func(state string) apps.Goodbye {
+	logout := func(state string) apps.LogoutResult {
 		t.Helper()
-		bye, err := h.Logout(t.Context(), "", url.Values{
-			"client_id": {string(billing)}, "post_logout_redirect_uri": {afterwards}, "state": {state},
+		res, err := h.Logout(t.Context(), "", url.Values{
+			"client_id": {string(billing)}, "post_logout_redirect_uri": {postLogoutURI}, "state": {state},
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		return bye
+		return res
 	}
-	bye := leaving(strings.Repeat("%", 2000))
-	if onward := h.Onward(t.Context(), bye.Kept); onward != bye.Location || len(bye.Kept) > 4096-300 {
-		t.Errorf("%d bytes lead to %q", len(bye.Kept), onward)
+	res := logout(strings.Repeat("%", 2000))
+	if location := h.ResumeLogout(t.Context(), res.SealedLocation); location != res.Location || len(res.SealedLocation) > 4096-300 {
+		t.Errorf("%d bytes lead to %q", len(res.SealedLocation), location)
 	}
-	for name, kept := range map[string]string{
-		"nothing": "", "garbage": "garbage", "changed": bye.Kept[:len(bye.Kept)-4] + "AAAA", "a request": keptElsewhere(t),
+	for name, sealed := range map[string]string{
+		"nothing": "", "garbage": "garbage", "changed": res.SealedLocation[:len(res.SealedLocation)-4] + "AAAA", "a request": sealRequestWithOtherKey(t),
 	} {
-		if onward := h.Onward(t.Context(), kept); onward != "" {
-			t.Errorf("%s leads to %q", name, onward)
+		if location := h.ResumeLogout(t.Context(), sealed); location != "" {
+			t.Errorf("%s leads to %q", name, location)
 		}
 	}
-	next, err := h.Authorize(t.Context(), "", asks())
-	if err != nil || h.Onward(t.Context(), next.Request) != "" {
+	next, err := h.Authorize(t.Context(), "", authorizeParams())
+	if err != nil || h.ResumeLogout(t.Context(), next.Request) != "" {
 		t.Errorf("a request leads somewhere, %v", err)
 	}
-	h.Cut(true)
-	if onward := h.Onward(t.Context(), bye.Kept); onward != "" {
-		t.Errorf("cut off, it leads to %q", onward)
+	h.SetUnavailable(true)
+	if location := h.ResumeLogout(t.Context(), res.SealedLocation); location != "" {
+		t.Errorf("cut off, it leads to %q", location)
 	}
-	h.Cut(false)
-	h.put(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, LogoutURIs: []string{afterwards + "/"}}})
-	if onward := h.Onward(t.Context(), bye.Kept); onward != "" {
-		t.Errorf("it is not registered any more, and leads to %q", onward)
+	h.SetUnavailable(false)
+	h.putApplication(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, LogoutURIs: []string{postLogoutURI + "/"}}})
+	if location := h.ResumeLogout(t.Context(), res.SealedLocation); location != "" {
+		t.Errorf("it is not registered any more, and leads to %q", location)
 	}
-	h.application(billing, directory.Hash{1}, callback)
-	h.Advance(apps.RequestLife)
-	if onward := h.Onward(t.Context(), bye.Kept); onward != "" {
-		t.Errorf("too late, it leads to %q", onward)
+	h.registerApplication(billing, directory.Hash{1}, callback)
+	h.Advance(apps.RequestLifetime)
+	if location := h.ResumeLogout(t.Context(), res.SealedLocation); location != "" {
+		t.Errorf("too late, it leads to %q", location)
 	}
 }
 
-// receiver is an application's back-channel endpoint.
-func receiver(t *testing.T, status int) (address string, posts func() []string) {
+// startLogoutReceiver is an application's back-channel endpoint.
+func startLogoutReceiver(t *testing.T, status int) (address string, posts func() []string) {
 	var bodies []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -154,15 +154,15 @@ func receiver(t *testing.T, status int) (address string, posts func() []string) 
 // Applications that know of a session are told that it ended; each telling is a token of its own.
 func TestDeliverLogout(t *testing.T) {
 	h := newHarness(t)
-	address, posts := receiver(t, http.StatusNoContent)
-	h.put(&command.PutApplication{
+	address, posts := startLogoutReceiver(t, http.StatusNoContent)
+	h.putApplication(&command.PutApplication{
 		ID:                billing,
 		SecretHash:        seal.HashToken(secret),
 		ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address},
 	})
 	cookie := h.signIn(rosa, time.Time{})
 	session := h.session(cookie)
-	h.tokens(cookie)
+	h.obtainTokens(cookie)
 	h.deactivate(rosa)
 	var messages []*directory.Message
 	for message := range h.FSM.View().Messages() {
@@ -181,7 +181,7 @@ func TestDeliverLogout(t *testing.T) {
 	seen := make(map[any]bool)
 	for _, body := range posts() {
 		form, _ := url.ParseQuery(body)
-		typ, claims := h.claims(form.Get("logout_token"))
+		typ, claims := h.verifyJWT(form.Get("logout_token"))
 		events, _ := json.Marshal(claims["events"])
 		if typ != "logout+jwt" || claims["iss"] != issuer || claims["aud"] != string(billing) || claims["sub"] != string(rosa) ||
 			claims["sid"] != string(session.ID) || string(events) != `{"http://schemas.openid.net/event/backchannel-logout":{}}` ||
@@ -196,26 +196,26 @@ func TestDeliverLogout(t *testing.T) {
 }
 
 // What cannot be delivered comes again; an application that is gone, or does not want to know, needs none.
-func TestDeliverLogout_failures(t *testing.T) {
+func TestDeliverLogout_reportsFailedDeliveries(t *testing.T) {
 	h := newHarness(t)
 	message := &directory.Message{Kind: directory.MessageLogout, Organization: acme, Application: billing, Subject: "rosa", Detail: "sid"}
 	if err := h.DeliverLogout(t.Context(), message); err != nil {
 		t.Errorf("it does not want to know: %v", err)
 	}
 	for status, rejected := range map[int]bool{302: false, 400: true, 401: true, 404: true, 408: false, 429: false, 500: false, 503: false} {
-		address, _ := receiver(t, status)
-		h.put(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address}})
+		address, _ := startLogoutReceiver(t, status)
+		h.putApplication(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address}})
 		if err := h.DeliverLogout(t.Context(), message); err == nil || (directory.KindOf(err) == directory.KindInvalid) != rejected {
 			t.Errorf("%d: %v, want a rejection of this logout only: %v", status, err, rejected)
 		}
 	}
-	address, posts := receiver(t, http.StatusOK)
+	address, posts := startLogoutReceiver(t, http.StatusOK)
 	posts() // closes it
-	h.put(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address}})
+	h.putApplication(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address}})
 	if err := h.DeliverLogout(t.Context(), message); err == nil {
 		t.Error("nobody listens, and it passed")
 	}
-	h.Must("", &command.DeleteApplication{ID: billing})
+	h.MustApply("", &command.DeleteApplication{ID: billing})
 	if err := h.DeliverLogout(t.Context(), message); err != nil {
 		t.Errorf("it is gone: %v", err)
 	}

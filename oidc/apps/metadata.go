@@ -97,15 +97,15 @@ func (s *Service) KeySet(ctx context.Context) (KeySet, error) {
 		return KeySet{}, err
 	}
 	set := KeySet{Keys: []json.RawMessage{}}
-	chosen := map[directory.KeyUse]bool{directory.KeyIDToken: true}
+	inUse := map[directory.KeyUse]bool{directory.KeyIDToken: true}
 	for application := range view.Applications() {
-		chosen[application.KeyUse()] = true
+		inUse[application.KeyUse()] = true
 	}
 	for _, use := range keyUses {
-		if !chosen[use] {
+		if !inUse[use] {
 			continue
 		}
-		for _, key := range directory.Published(view.SigningKeys(use), s.now()) {
+		for _, key := range directory.PublishedKeys(view.SigningKeys(use), s.now()) {
 			set.Keys = append(set.Keys, json.RawMessage(key.Public))
 		}
 	}

@@ -15,33 +15,33 @@ import (
 	"domicile/internal/seal"
 )
 
-func (h *harness) change(change func(*command.OrganizationFields)) {
+func (h *harness) editAcmeFields(change func(*command.OrganizationFields)) {
 	o, _ := h.FSM.View().Organization(acme)
 	fields := command.OrganizationFields(o.Record().OrganizationFields)
 	change(&fields)
-	h.Must(acme, &command.UpdateOrganization{OrganizationFields: fields})
+	h.MustApply(acme, &command.UpdateOrganization{OrganizationFields: fields})
 }
 
 func TestSetReferenceID(t *testing.T) {
 	h := newHarness(t)
-	h.user("alan", "alan@acme.example")
-	h.application("other", seal.HashToken(secret), callback)
-	rosas, alans := h.tokens(h.signIn(rosa, time.Time{})).Access.Reveal(), h.tokens(h.signIn("alan", time.Time{})).Access.Reveal()
+	h.addUser("alan", "alan@acme.example")
+	h.registerApplication("other", seal.HashToken(secret), callback)
+	rosaToken, alanToken := h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal(), h.obtainTokens(h.signIn("alan", time.Time{})).Access.Reveal()
 	for _, c := range []struct {
 		client, secret, token, id string
 		want                      authserver.Code
 	}{
-		{"billing", "wrong", rosas, "42", authserver.CodeInvalidClient},
-		{"spa", "", rosas, "42", authserver.CodeUnauthorizedClient},
-		{"other", secret, rosas, "42", authserver.CodeInvalidGrant},
+		{"billing", "wrong", rosaToken, "42", authserver.CodeInvalidClient},
+		{"spa", "", rosaToken, "42", authserver.CodeUnauthorizedClient},
+		{"other", secret, rosaToken, "42", authserver.CodeInvalidGrant},
 		{"billing", secret, "made up", "42", authserver.CodeInvalidGrant},
-		{"billing", secret, rosas, "", authserver.CodeInvalidRequest},
-		{"billing", secret, rosas, "\xff", authserver.CodeInvalidRequest},
-		{"billing", secret, rosas, strings.Repeat("4", 129), authserver.CodeInvalidRequest},
-		{"billing", secret, rosas, "42", ""},
-		{"billing", secret, rosas, "42", ""},
-		{"billing", secret, rosas, "43", authserver.CodeInvalidRequest},
-		{"billing", secret, alans, "42", authserver.CodeInvalidRequest},
+		{"billing", secret, rosaToken, "", authserver.CodeInvalidRequest},
+		{"billing", secret, rosaToken, "\xff", authserver.CodeInvalidRequest},
+		{"billing", secret, rosaToken, strings.Repeat("4", 129), authserver.CodeInvalidRequest},
+		{"billing", secret, rosaToken, "42", ""},
+		{"billing", secret, rosaToken, "42", ""},
+		{"billing", secret, rosaToken, "43", authserver.CodeInvalidRequest},
+		{"billing", secret, alanToken, "42", authserver.CodeInvalidRequest},
 	} {
 		err := h.SetReferenceID(t.Context(), authserver.Request{Form: url.Values{
 			"client_id": {c.client}, "client_secret": {c.secret}, "access_token": {c.token}, "reference_id": {c.id},
@@ -50,10 +50,10 @@ func TestSetReferenceID(t *testing.T) {
 			t.Errorf("%s sets %q: %v, want %q", c.client, c.id, err, c.want)
 		}
 	}
-	h.group("staff", "Staff", rosa)
-	h.Must(acme, &command.PutReferences{References: []directory.Reference{{Kind: directory.OfTeam, ID: string(directory.AutomaticTeam(acme, "staff")), Value: "t7"}}})
-	h.change(func(f *command.OrganizationFields) { f.ReferenceID = "c1" })
-	claims, err := h.Userinfo(t.Context(), rosas)
+	h.addGroup("staff", "Staff", rosa)
+	h.MustApply(acme, &command.PutReferences{References: []directory.Reference{{Kind: directory.ReferenceTeam, ID: string(directory.AutomaticTeam(acme, "staff")), Value: "t7"}}})
+	h.editAcmeFields(func(f *command.OrganizationFields) { f.ReferenceID = "c1" })
+	claims, err := h.Userinfo(t.Context(), rosaToken)
 	if err != nil || claims.ReferenceID != "42" || claims.Organization.ReferenceID != "c1" || claims.Teams[0].ReferenceID != "t7" {
 		t.Errorf("%+v, %v", claims, err)
 	}
@@ -62,18 +62,18 @@ func TestSetReferenceID(t *testing.T) {
 func TestToken_attributes(t *testing.T) {
 	h := newHarness(t)
 	long := strings.Repeat("x", 2000)
-	h.Must(acme, &command.ReplaceUser{ID: rosa, UserFields: command.UserFields{
+	h.MustApply(acme, &command.ReplaceUser{ID: rosa, UserFields: command.UserFields{
 		Active: true, UserName: "rosa", UserNameKey: "rosa",
 		Attributes: `{"name":{"familyName":"Díaz","givenName":"Rosa"},"title":"Chief","locale":"es-MX","timezone":"America/Lima","urn:acme:hr":{"bio":"` + long + `"}}`,
 	}})
 	cookie := h.signIn(rosa, time.Time{})
 	check := func(scope, want string) string {
 		t.Helper()
-		tokens, err := h.Token(t.Context(), buys(h.code(cookie, "scope", scope)))
+		tokens, err := h.Token(t.Context(), codeGrantRequest(h.mustAuthorize(cookie, "scope", scope)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, claims := h.claims(tokens.ID.Reveal())
+		_, claims := h.verifyJWT(tokens.ID.Reveal())
 		var wanted map[string]any
 		if err := json.Unmarshal([]byte(want), &wanted); err != nil {
 			t.Fatal(err)
@@ -87,14 +87,14 @@ func TestToken_attributes(t *testing.T) {
 	}
 	check("openid", `{}`)
 	check("openid profile", `{"given_name":"Rosa","family_name":"Díaz","locale":"es-MX","zoneinfo":"America/Lima"}`)
-	h.put(&command.PutApplication{ID: billing, SecretHash: seal.HashToken(secret), ApplicationFields: directory.ApplicationFields{
+	h.putApplication(&command.PutApplication{ID: billing, SecretHash: seal.HashToken(secret), ApplicationFields: directory.ApplicationFields{
 		Name: "Billing", RedirectURIs: []string{callback}, Attributes: []string{"title", "custom"},
 	}})
 	access := check("openid", `{"attributes":{"title":"Chief"},"attributes_truncated":true}`)
-	if claims, err := h.Userinfo(t.Context(), access); err != nil || string(claims.Attributes["urn:acme:hr:bio"]) != `"`+long+`"` || claims.AttributesCut {
+	if claims, err := h.Userinfo(t.Context(), access); err != nil || string(claims.Attributes["urn:acme:hr:bio"]) != `"`+long+`"` || claims.AttributesTruncated {
 		t.Errorf("userinfo has %s, %v", claims.Attributes, err)
 	}
-	h.change(func(f *command.OrganizationFields) {
+	h.editAcmeFields(func(f *command.OrganizationFields) {
 		f.Withheld = []string{"custom", "title", "family_name", "zoneinfo"}
 	})
 	check("openid profile", `{"given_name":"Rosa","locale":"es-MX"}`)

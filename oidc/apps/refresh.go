@@ -20,8 +20,8 @@ type refreshToken struct {
 	Turn    uint64   `json:"t,omitempty"` // of a public application: see directory.RefreshChain
 }
 
-func (s *Service) sealRefresh(a *directory.Application, t refreshToken) (seal.Secret, error) {
-	text, err := sealWith(s.refreshes.SealSame, t, string(a.ID))
+func (s *Service) sealRefreshToken(a *directory.Application, t refreshToken) (seal.Secret, error) {
+	text, err := sealJSONWith(s.refreshes.SealDeterministic, t, string(a.ID))
 	return seal.NewSecret(text), err
 }
 
@@ -31,68 +31,68 @@ func (s *Service) refresh(ctx context.Context, view *state.View, a *directory.Ap
 	var t refreshToken
 	if !a.RefreshTokens {
 		// Not unauthorized_client: invalid_grant is what makes libraries sign in again.
-		return Tokens{}, authserver.Refuse(authserver.CodeInvalidGrant, "this application is not registered for refresh tokens")
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "this application is not registered for refresh tokens")
 	}
-	if err := openText(s.refreshes, r.Form.Get("refresh_token"), string(a.ID), &t); err != nil {
-		return Tokens{}, authserver.Refuse(authserver.CodeInvalidGrant, "the refresh token is not accepted: it is not one of ours, or of another client")
+	if err := openJSON(s.refreshes, r.Form.Get("refresh_token"), string(a.ID), &t); err != nil {
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is not accepted: it is not one of ours, or of another client")
 	}
-	scopes, err := narrowed(t.Scopes, r.Form.Get("scope"))
+	scopes, err := validateRefreshScopes(t.Scopes, r.Form.Get("scope"))
 	if err != nil {
 		return Tokens{}, err
 	}
-	who, o, ok := s.behind(view, directory.Hash(t.Session))
+	principal, o, ok := s.sessionPrincipal(view, directory.Hash(t.Session))
 	if !ok {
-		return Tokens{}, authserver.Refuse(authserver.CodeInvalidGrant, "the session of this refresh token has ended")
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the session of this refresh token has ended")
 	}
-	answer := terms{scopes: scopes, issued: s.now(), seal: s.tokens.Seal}
-	if a.Public() {
-		if answer.issued, err = s.rotate(ctx, a, who.Session, t); err != nil {
+	params := tokenParams{scopes: scopes, issued: s.now(), seal: s.tokens.Seal}
+	if a.IsPublic() {
+		if params.issued, err = s.rotateRefreshToken(ctx, a, principal.Session, t); err != nil {
 			return Tokens{}, err
 		}
-		answer.seal = s.tokens.SealSame
+		params.seal = s.tokens.SealDeterministic
 		t.Turn++
 	}
-	s.Use(who.Session)
-	tokens, err := s.mint(view, o, who, a, answer)
+	s.Touch(principal.Session)
+	tokens, err := s.mintTokens(view, o, principal, a, params)
 	if err != nil {
 		return Tokens{}, err
 	}
-	tokens.Refresh, err = s.sealRefresh(a, t)
+	tokens.Refresh, err = s.sealRefreshToken(a, t)
 	return tokens, err
 }
 
-// rotate uses a refresh token up, and returns when it was used first. All of the answer follows from that time, so a repeat gets the
+// rotateRefreshToken uses a refresh token up, and returns when it was used first. All of the answer follows from that time, so a repeat gets the
 // same one from any node.
-func (s *Service) rotate(ctx context.Context, a *directory.Application, session *directory.Session, t refreshToken) (directory.Time, error) {
-	ended := authserver.Refuse(authserver.CodeInvalidGrant, "the refresh token has ended")
+func (s *Service) rotateRefreshToken(ctx context.Context, a *directory.Application, session *directory.Session, t refreshToken) (directory.Time, error) {
+	errRevoked := authserver.NewError(authserver.CodeInvalidGrant, "the refresh token has ended")
 	if _, ok := session.Chain(a.ID, t.Chain); !ok {
-		return 0, ended // without a write, however often it comes
+		return 0, errRevoked // without a write, however often it comes
 	}
-	result, err := s.proposeFor(ctx, a, session, &command.RotateRefresh{Session: session.Hash, Application: a.ID, Chain: t.Chain, Turn: t.Turn})
+	result, err := s.proposeAsApplication(ctx, a, session, &command.RotateRefresh{Session: session.Hash, Application: a.ID, Chain: t.Chain, Turn: t.Turn})
 	switch kind := directory.KindOf(err); {
 	case kind == directory.KindUnauthenticated || kind == directory.KindNotFound || kind == directory.KindMoved:
-		return 0, ended
+		return 0, errRevoked
 	case err == nil && result.Modified == 0:
-		return 0, authserver.Refuse(authserver.CodeInvalidGrant, "the refresh token was used before; those that followed it have ended too")
+		return 0, authserver.NewError(authserver.CodeInvalidGrant, "the refresh token was used before; those that followed it have ended too")
 	}
 	return result.Modified, err
 }
 
-// narrowed returns the scopes of a refresh, which may ask for fewer than were granted. As in an authorization request, those that mean
+// validateRefreshScopes returns the scopes of a refresh, which may ask for fewer than were granted. As in an authorization request, those that mean
 // nothing here are ignored.
-func narrowed(granted []string, text string) ([]string, error) {
-	asked := strings.Fields(text)
-	if len(asked) == 0 {
+func validateRefreshScopes(granted []string, scopeParam string) ([]string, error) {
+	requested := strings.Fields(scopeParam)
+	if len(requested) == 0 {
 		return granted, nil
 	}
 	var scopes []string
 	for _, scope := range allScopes {
 		switch {
-		case scope != scopeOpenID && !slices.Contains(asked, scope):
+		case scope != scopeOpenID && !slices.Contains(requested, scope):
 		case scope == scopeOffline || slices.Contains(granted, scope):
 			scopes = append(scopes, scope)
 		default:
-			return nil, authserver.Refuse(authserver.CodeInvalidScope, "the authorization request did not ask for the scope %s", scope)
+			return nil, authserver.NewError(authserver.CodeInvalidScope, "the authorization request did not ask for the scope %s", scope)
 		}
 	}
 	return scopes, nil

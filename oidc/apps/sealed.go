@@ -16,22 +16,24 @@ const maxSealed = 4 << 10
 
 var errSealed = errors.New("not sealed here")
 
-// sealer is Seal or SealSame of a box.
+// sealer is Seal or SealDeterministic of a box.
 type sealer func(dst, plaintext, aad []byte) []byte
 
-func sealText(box *seal.Box, v any, aad string) (string, error) { return sealWith(box.Seal, v, aad) }
+func sealJSON(box *seal.Box, v any, aad string) (string, error) {
+	return sealJSONWith(box.Seal, v, aad)
+}
 
-func sealWith(how sealer, v any, aad string) (string, error) {
+func sealJSONWith(encrypt sealer, v any, aad string) (string, error) {
 	plain, err := json.Marshal(v)
 	if err != nil {
 		return "", &directory.Error{Kind: directory.KindInternal, Err: err}
 	}
-	return base64.RawURLEncoding.EncodeToString(how(nil, plain, []byte(aad))), nil
+	return base64.RawURLEncoding.EncodeToString(encrypt(nil, plain, []byte(aad))), nil
 }
 
-// openText reads what sealText made with the same box and additional data. Several texts may open to the same value, so a
+// openJSON reads what sealJSON made with the same box and additional data. Several texts may open to the same value, so a
 // text is no name for what is in it.
-func openText(box *seal.Box, text, aad string, v any) error {
+func openJSON(box *seal.Box, text, aad string, v any) error {
 	if len(text) > maxSealed {
 		return errSealed
 	}

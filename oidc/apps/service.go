@@ -17,27 +17,27 @@ import (
 )
 
 const (
-	// TokenLife is the life of ID tokens and access tokens: how long an application may be wrong about a session.
-	TokenLife = 2 * time.Minute
-	// CodeLife is how long an authorization code may be exchanged; RFC 6749 §4.1.2 wants it short.
-	CodeLife = time.Minute
-	// RequestLife is for how long an application is expected to remember an authorization request.
-	RequestLife = 15 * time.Minute
+	// TokenLifetime is the life of ID tokens and access tokens: how long an application may be wrong about a session.
+	TokenLifetime = 2 * time.Minute
+	// CodeLifetime is how long an authorization code may be exchanged; RFC 6749 §4.1.2 wants it short.
+	CodeLifetime = time.Minute
+	// RequestLifetime is for how long an application is expected to remember an authorization request.
+	RequestLifetime = 15 * time.Minute
 )
 
-// Who is the person behind a session. The records are shared and immutable.
-type Who struct {
+// Principal is the person behind a session. The records are shared and immutable.
+type Principal struct {
 	User         *directory.User
 	Organization *directory.Organization
 	Session      *directory.Session
 }
 
-// shutOut says why a session opens the console and no application; empty: it opens them.
-func (w *Who) shutOut() string {
+// denialReason says why a session opens the console and no application; empty: it opens them.
+func (p *Principal) denialReason() string {
 	switch {
-	case w.Session.Kind == directory.SessionBreakGlass:
+	case p.Session.Kind == directory.SessionBreakGlass:
 		return "an emergency session is for the settings of the connection only"
-	case w.Organization.Suspended:
+	case p.Organization.Suspended:
 		return "the organization is suspended: its owners can use the console only"
 	}
 	return ""
@@ -53,8 +53,8 @@ type Deps struct {
 	HTTP     *http.Client     // the guarded way out to applications (egress); redirects must be off
 	// Resolve finds the user of a session cookie. The error is a *directory.Error: KindUnauthenticated if the cookie is not
 	// valid, KindUnavailable if this node cannot know.
-	Resolve  func(ctx context.Context, cookie string) (Who, error)
-	Use      func(*directory.Session) // notes that a session is not idle
+	Resolve  func(ctx context.Context, cookie string) (Principal, error)
+	Touch    func(*directory.Session) // notes that a session is not idle
 	NewID    func() string            // seal.NewID
 	Now      func() time.Time
 	Registry prometheus.Registerer // nil: not measured
@@ -66,11 +66,11 @@ type Service struct {
 	issuer    string
 	origin    string // as browsers reach us
 	requests  *seal.Box
-	farewells *seal.Box
+	logouts   *seal.Box
 	codes     *seal.Box
 	tokens    *seal.Box
 	refreshes *seal.Box
-	keys      keys
+	keys      signerCache
 	outcomes  *prometheus.CounterVec
 }
 
@@ -81,7 +81,7 @@ func New(deps Deps) *Service {
 	}
 	s := &Service{
 		Deps: deps, issuer: deps.Region.URL + directory.PathIssuer, origin: originOf(deps.Region.LoginURL),
-		requests: box("application request"), farewells: box("application farewell"),
+		requests: box("application request"), logouts: box("application farewell"),
 		codes: box("application code"), tokens: box("application access token"), refreshes: box("application refresh token"),
 		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_app_requests_total",
@@ -97,37 +97,37 @@ func New(deps Deps) *Service {
 
 func (s *Service) now() directory.Time { return directory.Time(s.Now().UnixMicro()) }
 
-// Upgrading reports whether nodes of v0.2 may still serve the region. They find an application's request in a cookie only.
-func (s *Service) Upgrading(ctx context.Context) bool {
+// IsUpgrading reports whether nodes of v0.2 may still serve the region. They find an application's request in a cookie only.
+func (s *Service) IsUpgrading(ctx context.Context) bool {
 	view, err := s.Viewer.View(ctx, state.Local())
 	return err == nil && view.Level() < command.ThirdLevel
 }
 
-// after returns the time d from now.
-func (s *Service) after(d time.Duration) directory.Time {
+// fromNow returns the time d from now.
+func (s *Service) fromNow(d time.Duration) directory.Time {
 	return s.now() + directory.Time(d.Microseconds())
 }
 
-// count counts a request by its outcome; it is deferred with the address of the error.
-func (s *Service) count(request string, err *error) {
+// countRequest counts a request by its outcome; it is deferred with the address of the error.
+func (s *Service) countRequest(request string, err *error) {
 	s.outcomes.WithLabelValues(request, authserver.Outcome(*err)).Inc()
 }
 
-// find looks something up in this node's memory, and only if it is not there in a confirmed view: it may have been made on
+// findInView looks something up in this node's memory, and only if it is not there in a confirmed view: it may have been made on
 // another node a moment ago. Errors: KindUnavailable.
-func (s *Service) find(ctx context.Context, look func(*state.View) bool) (*state.View, bool, error) {
+func (s *Service) findInView(ctx context.Context, match func(*state.View) bool) (*state.View, bool, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
-	if err != nil || look(view) {
+	if err != nil || match(view) {
 		return view, err == nil, err
 	}
 	view, err = s.Viewer.View(ctx, state.Confirmed())
-	return view, err == nil && look(view), err
+	return view, err == nil && match(view), err
 }
 
 // originOf cuts an absolute URL down to scheme and authority, in lower case and without the scheme's own port (RFC 6454 §4);
 // empty for what is no address of the web.
-func originOf(address string) string {
-	u, err := url.Parse(address)
+func originOf(rawURL string) string {
+	u, err := url.Parse(rawURL)
 	if err != nil || u.Host == "" || u.Hostname() == "" {
 		return ""
 	}

@@ -12,8 +12,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// Place is an application as people go to it.
-type Place struct {
+// Link is an application as people go to it.
+type Link struct {
 	Application directory.ApplicationID
 	Name        string
 	Description string // for people; may be empty
@@ -22,45 +22,45 @@ type Place struct {
 	Default     bool   // people who signed in for nothing in particular go there
 }
 
-// Places lists the applications of the region by name, each with where it begins; those that a browser cannot go to are left
+// Links lists the applications of the region by name, each with where it begins; those that a browser cannot go to are left
 // out. Errors: KindUnavailable.
-func (s *Service) Places(ctx context.Context) ([]Place, error) {
+func (s *Service) Links(ctx context.Context) ([]Link, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return nil, err
 	}
-	var places []Place
+	var links []Link
 	for application := range view.Applications() {
-		if begins := s.begins(application); begins != "" {
-			places = append(places, Place{
-				Application: application.ID, Name: application.Name, Description: application.Description, URL: begins, Registered: application.InitiateURI != "",
+		if startURL := s.applicationURL(application); startURL != "" {
+			links = append(links, Link{
+				Application: application.ID, Name: application.Name, Description: application.Description, URL: startURL, Registered: application.InitiateURI != "",
 				Default: application.Default,
 			})
 		}
 	}
-	slices.SortFunc(places, func(a, b Place) int {
+	slices.SortFunc(links, func(a, b Link) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Application, b.Application))
 	})
-	return places, nil
+	return links, nil
 }
 
-// begins is where people begin at an application; empty: nowhere that a browser of theirs could go to. An application on
+// applicationURL is where people begin at an application; empty: nowhere that a browser of theirs could go to. An application on
 // loopback runs on the machine of the person who uses it, as the region itself does in development.
-func (s *Service) begins(application *directory.Application) string {
+func (s *Service) applicationURL(application *directory.Application) string {
 	if application.InitiateURI != "" {
 		return withQuery(application.InitiateURI, url.Values{"iss": {s.issuer}})
 	}
 	for _, uri := range application.RedirectURIs {
-		if origin := originOf(uri); origin != "" && (!onLoopback(origin) || onLoopback(s.origin)) {
+		if origin := originOf(uri); origin != "" && (!isLoopback(origin) || isLoopback(s.origin)) {
 			return origin + "/"
 		}
 	}
 	return ""
 }
 
-// BeginsIn is the application's initiate_login_uri with the issuer of another region, and with nothing about the person. Empty: it
+// InitiateLoginURL is the application's initiate_login_uri with the issuer of another region, and with nothing about the person. Empty: it
 // has none, or this node cannot know.
-func (s *Service) BeginsIn(ctx context.Context, id directory.ApplicationID, region directory.Region) string {
+func (s *Service) InitiateLoginURL(ctx context.Context, id directory.ApplicationID, region directory.Region) string {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return ""
@@ -72,7 +72,7 @@ func (s *Service) BeginsIn(ctx context.Context, id directory.ApplicationID, regi
 	return withQuery(application.InitiateURI, url.Values{"iss": {region.URL + directory.PathIssuer}})
 }
 
-func onLoopback(origin string) bool {
+func isLoopback(origin string) bool {
 	u, err := url.Parse(origin)
 	if err != nil {
 		return false

@@ -29,154 +29,154 @@ type Tokens struct {
 	Scopes  []string
 }
 
-// access is an access token, sealed.
-type access struct {
+// accessToken is an access token, sealed.
+type accessToken struct {
 	Session     []byte                  `json:"s"` // hash of its cookie
 	Application directory.ApplicationID `json:"a"`
 	Scopes      []string                `json:"p"`
 	Expires     directory.Time          `json:"exp"`
 }
 
-// openAccess opens an access token, and reports whether it is one of ours and has not expired. Its session may have ended.
-func (s *Service) openAccess(token string) (t access, ok bool) {
-	ok = openText(s.tokens, token, "", &t) == nil && s.now() < t.Expires
+// openAccessToken opens an access token, and reports whether it is one of ours and has not expired. Its session may have ended.
+func (s *Service) openAccessToken(token string) (t accessToken, ok bool) {
+	ok = openJSON(s.tokens, token, "", &t) == nil && s.now() < t.Expires
 	return t, ok
 }
 
 // Token answers a token request. Errors: *authserver.Error without Redirect, KindUnavailable.
 func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
-	defer s.count("token", &err)
-	if fault := authserver.Once(r.Form); fault != nil {
-		return Tokens{}, fault
+	defer s.countRequest("token", &err)
+	if authErr := authserver.RejectDuplicates(r.Form); authErr != nil {
+		return Tokens{}, authErr
 	}
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return Tokens{}, err
 	}
-	application, err := applicationOf(view, &r)
+	application, err := authenticateClient(view, &r)
 	if err != nil {
 		return Tokens{}, err
 	}
 	switch r.Form.Get("grant_type") {
 	case grantCode:
-		return s.redeem(ctx, view, application, &r)
+		return s.redeemCode(ctx, view, application, &r)
 	case grantRefresh:
 		return s.refresh(ctx, view, application, &r)
 	}
-	return Tokens{}, authserver.Refuse(authserver.CodeUnsupportedGrant, "grant_type must be %s or %s", grantCode, grantRefresh)
+	return Tokens{}, authserver.NewError(authserver.CodeUnsupportedGrant, "grant_type must be %s or %s", grantCode, grantRefresh)
 }
 
-// redeem gives tokens for a code (RFC 6749 §4.1.3).
-func (s *Service) redeem(ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request) (Tokens, error) {
-	var c code
-	if err := openText(s.codes, r.Form.Get("code"), string(a.ID), &c); err != nil || s.now() >= c.Expires {
-		return Tokens{}, authserver.Refuse(authserver.CodeInvalidGrant, "the code is not accepted: it has expired or is of another client")
+// redeemCode gives tokens for a code (RFC 6749 §4.1.3).
+func (s *Service) redeemCode(ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request) (Tokens, error) {
+	var c authCode
+	if err := openJSON(s.codes, r.Form.Get("code"), string(a.ID), &c); err != nil || s.now() >= c.Expires {
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the code is not accepted: it has expired or is of another client")
 	}
-	if fault := bound(r, &c); fault != nil {
-		return Tokens{}, fault
+	if authErr := verifyCodeBinding(r, &c); authErr != nil {
+		return Tokens{}, authErr
 	}
-	who, o, ok := s.behind(view, directory.Hash(c.Session))
+	principal, o, ok := s.sessionPrincipal(view, directory.Hash(c.Session))
 	if !ok {
-		return Tokens{}, errEnded()
+		return Tokens{}, sessionEndedError()
 	}
 	if !a.RefreshTokens {
 		c.Scopes = slices.DeleteFunc(c.Scopes, func(scope string) bool { return scope == scopeOffline })
 	}
 	// What can fail on our side comes before the code is used up.
-	tokens, err := s.mint(view, o, who, a, terms{scopes: c.Scopes, nonce: c.Nonce, issued: s.now(), seal: s.tokens.Seal})
+	tokens, err := s.mintTokens(view, o, principal, a, tokenParams{scopes: c.Scopes, nonce: c.Nonce, issued: s.now(), seal: s.tokens.Seal})
 	if err != nil {
 		return Tokens{}, err
 	}
-	seq, err := s.join(ctx, a, who.Session, &c)
+	seq, err := s.joinSession(ctx, a, principal.Session, &c)
 	if err != nil {
 		return Tokens{}, err
 	}
 	if a.RefreshTokens {
-		tokens.Refresh, err = s.sealRefresh(a, refreshToken{Session: c.Session, Scopes: c.Scopes, Chain: seq})
+		tokens.Refresh, err = s.sealRefreshToken(a, refreshToken{Session: c.Session, Scopes: c.Scopes, Chain: seq})
 	}
 	return tokens, err
 }
 
-func errEnded() *authserver.Error {
-	return authserver.Refuse(authserver.CodeInvalidGrant, "the session of this code has ended")
+func sessionEndedError() *authserver.Error {
+	return authserver.NewError(authserver.CodeInvalidGrant, "the session of this code has ended")
 }
 
-// bound checks that the code comes from who got it: the same redirect URI (RFC 6749 §4.1.3) and the verifier of the challenge
+// verifyCodeBinding checks that the code comes from who got it: the same redirect URI (RFC 6749 §4.1.3) and the verifier of the challenge
 // (RFC 7636 §4.6).
-func bound(r *authserver.Request, c *code) *authserver.Error {
+func verifyCodeBinding(r *authserver.Request, c *authCode) *authserver.Error {
 	redirect := sha256.Sum256([]byte(r.Form.Get("redirect_uri")))
 	if subtle.ConstantTimeCompare(redirect[:], c.Redirect) != 1 {
-		return authserver.Refuse(authserver.CodeInvalidGrant, "redirect_uri is not the one of the authorization request")
+		return authserver.NewError(authserver.CodeInvalidGrant, "redirect_uri is not the one of the authorization request")
 	}
 	verifier := sha256.Sum256([]byte(r.Form.Get("code_verifier")))
 	challenge := base64.RawURLEncoding.EncodeToString(verifier[:])
 	if subtle.ConstantTimeCompare([]byte(challenge), []byte(c.Challenge)) != 1 {
-		return authserver.Refuse(authserver.CodeInvalidGrant, "code_verifier does not fit the code_challenge of the authorization request")
+		return authserver.NewError(authserver.CodeInvalidGrant, "code_verifier does not fit the code_challenge of the authorization request")
 	}
 	return nil
 }
 
-// join consumes the code, and makes sure that the application hears when the session ends. It returns the seq of that.
-func (s *Service) join(ctx context.Context, a *directory.Application, session *directory.Session, c *code) (uint64, error) {
-	result, err := s.proposeFor(ctx, a, session, &command.JoinSession{
+// joinSession consumes the code, and makes sure that the application hears when the session ends. It returns the seq of that.
+func (s *Service) joinSession(ctx context.Context, a *directory.Application, session *directory.Session, c *authCode) (uint64, error) {
+	result, err := s.proposeAsApplication(ctx, a, session, &command.JoinSession{
 		Session: session.Hash, Application: a.ID, CodeExpiry: c.Expires,
-		Code: sha256.Sum256([]byte("application code " + c.ID)), Chain: a.RefreshTokens && a.Public(),
+		Code: sha256.Sum256([]byte("application code " + c.ID)), Chain: a.RefreshTokens && a.IsPublic(),
 	})
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:
-		return 0, authserver.Refuse(authserver.CodeInvalidGrant, "the code was used before")
+		return 0, authserver.NewError(authserver.CodeInvalidGrant, "the code was used before")
 	case directory.KindUnauthenticated, directory.KindNotFound:
-		return 0, errEnded()
+		return 0, sessionEndedError()
 	}
 	return result.Seq, err
 }
 
-// proposeFor tells the ledger what an application does with a session.
-func (s *Service) proposeFor(ctx context.Context, a *directory.Application, session *directory.Session, p command.Payload) (command.Result, error) {
+// proposeAsApplication tells the ledger what an application does with a session.
+func (s *Service) proposeAsApplication(ctx context.Context, a *directory.Application, session *directory.Session, p command.Payload) (command.Result, error) {
 	result, err := s.Proposer.Propose(ctx, command.Command{Organization: session.Organization, Actor: "application:" + string(a.ID), Payload: p})
 	return result, cmp.Or(err, result.Err())
 }
 
-// terms are those of one answer of the token endpoint.
-type terms struct {
+// tokenParams are those of one answer of the token endpoint.
+type tokenParams struct {
 	scopes []string
 	nonce  string
 	issued directory.Time
 	seal   sealer // of the access token
 }
 
-// mint makes the access token and the ID token.
-func (s *Service) mint(view *state.View, o *state.Organization, who Who, a *directory.Application, t terms) (Tokens, error) {
-	expires := min(t.issued+directory.Time(TokenLife.Microseconds()), who.Session.Expires)
-	text, err := sealWith(t.seal, access{Session: who.Session.Hash[:], Application: a.ID, Scopes: t.scopes, Expires: expires}, "")
+// mintTokens makes the access token and the ID token.
+func (s *Service) mintTokens(view *state.View, o *state.Organization, principal Principal, a *directory.Application, t tokenParams) (Tokens, error) {
+	expires := min(t.issued+directory.Time(TokenLifetime.Microseconds()), principal.Session.Expires)
+	text, err := sealJSONWith(t.seal, accessToken{Session: principal.Session.Hash[:], Application: a.ID, Scopes: t.scopes, Expires: expires}, "")
 	if err != nil {
 		return Tokens{}, err
 	}
 	signed, err := s.sign(view, a, typeIDToken, idToken{
-		Claims: s.claimsOf(o, who, a, t.scopes, maxTeams).forToken(), Issuer: s.issuer, Audience: a.ID,
-		Issued: seconds(t.issued), Expires: seconds(expires), Nonce: t.nonce, AccessHash: halfHash(text),
+		Claims: s.buildClaims(o, principal, a, t.scopes, maxTeams).trimForIDToken(), Issuer: s.issuer, Audience: a.ID,
+		Issued: unixSeconds(t.issued), Expires: unixSeconds(expires), Nonce: t.nonce, AccessHash: accessTokenHash(text),
 	})
 	if err != nil {
 		return Tokens{}, err
 	}
-	left := seconds(expires - max(t.issued, s.now()) + 999_999) // a second that has begun counts
-	return Tokens{Access: seal.NewSecret(text), ID: seal.NewSecret(signed), Expires: left, Scopes: t.scopes}, nil
+	expiresIn := unixSeconds(expires - max(t.issued, s.now()) + 999_999) // a second that has begun counts
+	return Tokens{Access: seal.NewSecret(text), ID: seal.NewSecret(signed), Expires: expiresIn, Scopes: t.scopes}, nil
 }
 
-// behind finds the person behind the hash of a session cookie, if the session is open.
-func (s *Service) behind(view *state.View, hash directory.Hash) (Who, *state.Organization, bool) {
+// sessionPrincipal finds the person behind the hash of a session cookie, if the session is open.
+func (s *Service) sessionPrincipal(view *state.View, hash directory.Hash) (Principal, *state.Organization, bool) {
 	session, ok := view.Session(hash)
 	if !ok || session.Expired(s.now()) {
-		return Who{}, nil, false
+		return Principal{}, nil, false
 	}
 	o, ok := view.Organization(session.Organization)
 	if !ok {
-		return Who{}, nil, false
+		return Principal{}, nil, false
 	}
 	user, ok := o.UserByNumber(session.UserNumber)
 	if !ok || !user.Active {
-		return Who{}, nil, false
+		return Principal{}, nil, false
 	}
-	who := Who{User: user, Organization: o.Record(), Session: session}
-	return who, o, who.shutOut() == ""
+	principal := Principal{User: user, Organization: o.Record(), Session: session}
+	return principal, o, principal.denialReason() == ""
 }

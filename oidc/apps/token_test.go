@@ -22,16 +22,16 @@ import (
 // A code buys both tokens; the ID token says who, of which organization, in which teams, by what session.
 func TestToken(t *testing.T) {
 	h := newHarness(t)
-	h.group("g1", "Engineering", rosa)
-	h.group("g2", "Administrators", rosa)
-	h.group("g3", "Others")
-	authed := h.Now().Add(-5 * time.Minute)
-	cookie := h.signIn(rosa, authed)
-	tokens := h.tokens(cookie)
+	h.addGroup("g1", "Engineering", rosa)
+	h.addGroup("g2", "Administrators", rosa)
+	h.addGroup("g3", "Others")
+	authTime := h.Now().Add(-5 * time.Minute)
+	cookie := h.signIn(rosa, authTime)
+	tokens := h.obtainTokens(cookie)
 	if tokens.Expires != 120 || !slices.Equal(tokens.Scopes, []string{"openid", "profile", "email"}) {
 		t.Errorf("for %d s, scopes %v", tokens.Expires, tokens.Scopes)
 	}
-	typ, got := h.claims(tokens.ID.Reveal())
+	typ, got := h.verifyJWT(tokens.ID.Reveal())
 	if typ != "JWT" {
 		t.Errorf("typ %q", typ)
 	}
@@ -46,8 +46,8 @@ func TestToken(t *testing.T) {
 		return map[string]any{"id": string(directory.AutomaticTeam(acme, id)), "name": name, "role": "member"}
 	}
 	want := map[string]any{
-		"iss": issuer, "aud": string(billing), "sub": string(rosa), "nonce": "the nonce", "at_hash": halfHash(tokens.Access.Reveal()),
-		"sid": string(session.ID), "auth_time": float64(authed.Unix()), "amr": []any{"pwd", "mfa"}, "acr": "urn:acr",
+		"iss": issuer, "aud": string(billing), "sub": string(rosa), "nonce": "the nonce", "at_hash": accessTokenHash(tokens.Access.Reveal()),
+		"sid": string(session.ID), "auth_time": float64(authTime.Unix()), "amr": []any{"pwd", "mfa"}, "acr": "urn:acr",
 		"session_expiry": float64(int64(session.Expires) / 1_000_000),
 		"name":           "Rosa Díaz, 100%", "preferred_username": "rosa", "email": "rosa@acme.example", "email_verified": true,
 		"organization": map[string]any{
@@ -67,40 +67,40 @@ func TestToken(t *testing.T) {
 func TestToken_claims(t *testing.T) {
 	h := newHarness(t)
 	idToken := func(cookie, scope string) map[string]any {
-		tokens, err := h.Token(t.Context(), buys(h.code(cookie, "scope", scope)))
+		tokens, err := h.Token(t.Context(), codeGrantRequest(h.mustAuthorize(cookie, "scope", scope)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, claims := h.claims(tokens.ID.Reveal())
+		_, claims := h.verifyJWT(tokens.ID.Reveal())
 		return claims
 	}
 	bare := idToken(h.signIn(rosa, time.Time{}), "openid offline_access")
 	for _, name := range []string{"name", "preferred_username", "email", "email_verified"} {
-		if _, told := bare[name]; told {
+		if _, ok := bare[name]; ok {
 			t.Errorf("%s is told", name)
 		}
 	}
 	if teams, ok := bare["teams"].([]any); !ok || len(teams) != 0 {
 		t.Errorf("teams %v", bare["teams"])
 	}
-	h.user("guest", "guest@gmail.example")
+	h.addUser("guest", "guest@gmail.example")
 	if claims := idToken(h.signIn("guest", time.Time{}), "openid email"); claims["email_verified"] != false {
 		t.Errorf("a foreign address: %v", claims)
 	}
-	h.Must(acme, &command.CreateUser{ID: "claimed", Source: directory.SourceJIT, EmailUnverified: true, UserFields: command.UserFields{
+	h.MustApply(acme, &command.CreateUser{ID: "claimed", Source: directory.SourceJIT, EmailUnverified: true, UserFields: command.UserFields{
 		Active: true, UserName: "claimed", UserNameKey: "claimed", Emails: []string{"claimed@acme.example"}, Attributes: "{}",
 	}})
 	if claims := idToken(h.signIn("claimed", time.Time{}), "openid email"); claims["email_verified"] != false {
 		t.Errorf("an address that was imported as unverified: %v", claims)
 	}
 	claimed := h.signIn("claimed", time.Time{})
-	if info, err := h.Userinfo(t.Context(), h.tokens(claimed).Access.Reveal()); err != nil || info.EmailVerified == nil || *info.EmailVerified {
+	if info, err := h.Userinfo(t.Context(), h.obtainTokens(claimed).Access.Reveal()); err != nil || info.EmailVerified == nil || *info.EmailVerified {
 		t.Errorf("userinfo of an unverified address: %+v, %v", info, err)
 	}
 	if identity, err := h.Verify(t.Context(), claimed); err != nil || identity.User != "claimed" || identity.Email != "" {
 		t.Errorf("a proxy gets an unverified address: %+v, %v", identity, err)
 	}
-	if claims := idToken(h.local("root@acme.example"), "openid"); claims["organization_role"] != "owner" || claims["sub"] != "root" {
+	if claims := idToken(h.signInLocally("root@acme.example"), "openid"); claims["organization_role"] != "owner" || claims["sub"] != "root" {
 		t.Errorf("the root user: %v", claims)
 	}
 }
@@ -109,25 +109,25 @@ func TestToken_claims(t *testing.T) {
 func TestToken_phonePolicy(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
-	tokens := h.tokens(cookie)
+	tokens := h.obtainTokens(cookie)
 	o, _ := h.FSM.View().Organization(acme)
 	organization := o.Record()
-	h.Must(acme, &command.UpdateOrganization{ExpectVersion: organization.Version, OrganizationFields: command.OrganizationFields{
+	h.MustApply(acme, &command.UpdateOrganization{ExpectVersion: organization.Version, OrganizationFields: command.OrganizationFields{
 		Slug: organization.Slug, Name: organization.Name, Domains: organization.Domains, RootEmail: "root@acme.example",
 		Profile: organization.Profile, Phone: directory.PhonePolicy{MayChange: true, MustConfirm: true},
 	}})
-	asked, err := h.Userinfo(t.Context(), tokens.Access.Reveal())
-	if err != nil || asked.Organization.Phone == nil || !asked.Organization.Phone.MayChange || !asked.Organization.Phone.MustConfirm {
-		t.Errorf("userinfo %+v, %v", asked.Organization, err)
+	info, err := h.Userinfo(t.Context(), tokens.Access.Reveal())
+	if err != nil || info.Organization.Phone == nil || !info.Organization.Phone.MayChange || !info.Organization.Phone.MustConfirm {
+		t.Errorf("userinfo %+v, %v", info.Organization, err)
 	}
 	policy := func(cookie string) any {
-		_, claims := h.claims(h.tokens(cookie).ID.Reveal())
+		_, claims := h.verifyJWT(h.obtainTokens(cookie).ID.Reveal())
 		return claims["organization"].(map[string]any)["phone_policy"]
 	}
 	if got := policy(cookie); !reflect.DeepEqual(got, map[string]any{"may_change": true, "must_confirm": true}) {
 		t.Errorf("ID token %v", got)
 	}
-	if got := policy(h.local("root@acme.example")); got != nil {
+	if got := policy(h.signInLocally("root@acme.example")); got != nil {
 		t.Errorf("of the root user %v", got)
 	}
 }
@@ -136,55 +136,55 @@ func TestToken_phonePolicy(t *testing.T) {
 func TestToken_manyTeams(t *testing.T) {
 	h := newHarness(t)
 	for i := range 60 {
-		h.group(directory.ResourceID(fmt.Sprintf("g%d", i)), fmt.Sprintf("Group %d", i), rosa)
+		h.addGroup(directory.ResourceID(fmt.Sprintf("g%d", i)), fmt.Sprintf("Group %d", i), rosa)
 	}
-	tokens := h.tokens(h.signIn(rosa, time.Time{}))
-	_, claims := h.claims(tokens.ID.Reveal())
+	tokens := h.obtainTokens(h.signIn(rosa, time.Time{}))
+	_, claims := h.verifyJWT(tokens.ID.Reveal())
 	if len(claims["teams"].([]any)) != 50 || claims["teams_truncated"] != true {
 		t.Errorf("%d teams, truncated: %v", len(claims["teams"].([]any)), claims["teams_truncated"])
 	}
 	if len(tokens.ID.Reveal()) > 8<<10 {
 		t.Errorf("the token has %d bytes", len(tokens.ID.Reveal()))
 	}
-	asked, err := h.Userinfo(t.Context(), tokens.Access.Reveal())
-	if err != nil || len(asked.Teams) != 60 || asked.TeamsCut {
-		t.Errorf("userinfo has %d teams, %v", len(asked.Teams), err)
+	info, err := h.Userinfo(t.Context(), tokens.Access.Reveal())
+	if err != nil || len(info.Teams) != 60 || info.TeamsTruncated {
+		t.Errorf("userinfo has %d teams, %v", len(info.Teams), err)
 	}
 }
 
 // A code buys once, however often and wherever it comes at the same time, and however it is spelt.
 func TestToken_replay(t *testing.T) {
 	h := newHarness(t)
-	code := h.code(h.signIn(rosa, time.Time{}))
-	nodes := []*apps.Service{h.Service, h.node(h.ring), h.node(h.ring)}
-	var bought, refused atomic.Int64
-	var work sync.WaitGroup
+	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
+	nodes := []*apps.Service{h.Service, h.newNode(h.ring), h.newNode(h.ring)}
+	var redeemed, rejected atomic.Int64
+	var wg sync.WaitGroup
 	for i := range 30 {
-		work.Go(func() {
-			_, err := nodes[i%len(nodes)].Token(t.Context(), buys(code))
+		wg.Go(func() {
+			_, err := nodes[i%len(nodes)].Token(t.Context(), codeGrantRequest(code))
 			if err == nil {
-				bought.Add(1)
-			} else if fault, ok := err.(*authserver.Error); ok && fault.Code == authserver.CodeInvalidGrant { //nolint:errorlint // not wrapped
-				refused.Add(1)
+				redeemed.Add(1)
+			} else if oauthErr, ok := err.(*authserver.Error); ok && oauthErr.Code == authserver.CodeInvalidGrant { //nolint:errorlint // not wrapped
+				rejected.Add(1)
 			}
 		})
 	}
-	work.Wait()
-	if bought.Load() != 1 || refused.Load() != 29 {
-		t.Errorf("bought %d times, refused %d times", bought.Load(), refused.Load())
+	wg.Wait()
+	if redeemed.Load() != 1 || rejected.Load() != 29 {
+		t.Errorf("bought %d times, refused %d times", redeemed.Load(), rejected.Load())
 	}
-	for _, spelling := range []string{code, code + "\n", code[:10] + "\r\n" + code[10:], code + "=", " " + code, code[:len(code)-1] + "_"} {
-		_, err := h.Token(t.Context(), buys(spelling))
-		wantFault(t, err, authserver.CodeInvalidGrant, false)
+	for _, variant := range []string{code, code + "\n", code[:10] + "\r\n" + code[10:], code + "=", " " + code, code[:len(code)-1] + "_"} {
+		_, err := h.Token(t.Context(), codeGrantRequest(variant))
+		wantOAuthError(t, err, authserver.CodeInvalidGrant, false)
 	}
 }
 
 // Who did not get the code cannot use it, and a failed try does not use it up.
-func TestToken_refused(t *testing.T) {
+func TestToken_rejectsInvalidRequests(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
-	code := h.code(cookie)
-	tokens := h.tokens(cookie)
+	code := h.mustAuthorize(cookie)
+	tokens := h.obtainTokens(cookie)
 	basic := func(id, password string) string {
 		return "Basic " + base64.StdEncoding.EncodeToString([]byte(id+":"+password))
 	}
@@ -221,20 +221,20 @@ func TestToken_refused(t *testing.T) {
 		"secret with a NUL at it": {authserver.CodeInvalidClient, "", []string{"client_secret", secret + "\x00"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			request := buys(code, test.pairs...)
+			request := codeGrantRequest(code, test.pairs...)
 			request.Authorization = test.authorization
 			_, err := h.Token(t.Context(), request)
-			wantFault(t, err, test.code, false)
+			wantOAuthError(t, err, test.code, false)
 		})
 	}
-	twice := buys(code)
+	twice := codeGrantRequest(code)
 	twice.Form["code"] = []string{code, code}
 	_, err := h.Token(t.Context(), twice)
-	wantFault(t, err, authserver.CodeInvalidRequest, false)
+	wantOAuthError(t, err, authserver.CodeInvalidRequest, false)
 
-	right := buys(code, noForm...)
-	right.Authorization = basic(string(billing), "s3cret%2Fwith%2Bodd+characters") // form-encoded (RFC 6749 §2.3.1)
-	if _, err := h.Token(t.Context(), right); err != nil {
+	valid := codeGrantRequest(code, noForm...)
+	valid.Authorization = basic(string(billing), "s3cret%2Fwith%2Bodd+characters") // form-encoded (RFC 6749 §2.3.1)
+	if _, err := h.Token(t.Context(), valid); err != nil {
 		t.Errorf("the right one: %v", err)
 	}
 }
@@ -242,19 +242,19 @@ func TestToken_refused(t *testing.T) {
 // A public application has PKCE alone.
 func TestToken_public(t *testing.T) {
 	h := newHarness(t)
-	mine := []string{"client_id", string(spa), "redirect_uri", spaBack}
-	code := h.code(h.signIn(rosa, time.Time{}), mine...)
-	request := buys(code, append(mine, "client_secret", "")...)
-	if _, err := h.Token(t.Context(), with2(request, "code_verifier", strings.Repeat("x", 43))); err == nil {
+	params := []string{"client_id", string(spa), "redirect_uri", spaRedirectURI}
+	code := h.mustAuthorize(h.signIn(rosa, time.Time{}), params...)
+	request := codeGrantRequest(code, append(params, "client_secret", "")...)
+	if _, err := h.Token(t.Context(), withFormValues(request, "code_verifier", strings.Repeat("x", 43))); err == nil {
 		t.Error("without the verifier")
 	}
-	if _, err := h.Token(t.Context(), with2(request, "code_verifier", verifier)); err != nil {
+	if _, err := h.Token(t.Context(), withFormValues(request, "code_verifier", verifier)); err != nil {
 		t.Error(err)
 	}
 }
 
-func with2(r authserver.Request, pairs ...string) authserver.Request {
-	with(r.Form, pairs...)
+func withFormValues(r authserver.Request, pairs ...string) authserver.Request {
+	overrideParams(r.Form, pairs...)
 	return r
 }
 
@@ -262,9 +262,9 @@ func with2(r authserver.Request, pairs ...string) authserver.Request {
 func TestToken_rotatedSecret(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
-	try := func(secret string, good bool) {
+	try := func(secret string, valid bool) {
 		t.Helper()
-		if _, err := h.Token(t.Context(), buys(h.code(cookie), "client_secret", secret)); (err == nil) != good {
+		if _, err := h.Token(t.Context(), codeGrantRequest(h.mustAuthorize(cookie), "client_secret", secret)); (err == nil) != valid {
 			t.Errorf("%s: %v", secret, err)
 		}
 	}
@@ -274,37 +274,39 @@ func TestToken_rotatedSecret(t *testing.T) {
 		PreviousHash:      seal.HashToken(secret),
 		ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}},
 	}
-	h.put(rotate)
+	h.putApplication(rotate)
 	try(secret, true)
 	try("new", true)
 	rotate.PreviousHash = directory.Hash{}
-	h.put(rotate)
+	h.putApplication(rotate)
 	try(secret, false)
 	try("new", true)
 }
 
 // A code is worth nothing once it is old, its session has ended, or its application is gone.
-func TestToken_tooLate(t *testing.T) {
+func TestToken_rejectsStaleCode(t *testing.T) {
 	for name, end := range map[string]func(h *harness, cookie string){
-		"expired":      func(h *harness, _ string) { h.Advance(apps.CodeLife) },
-		"deactivated":  func(h *harness, _ string) { h.deactivate(rosa) },
-		"signed out":   func(h *harness, cookie string) { h.Must(acme, &command.CloseSession{Hash: seal.HashToken(cookie)}) },
-		"organization": func(h *harness, _ string) { h.Must(acme, &command.DeleteOrganization{}) },
+		"expired":     func(h *harness, _ string) { h.Advance(apps.CodeLifetime) },
+		"deactivated": func(h *harness, _ string) { h.deactivate(rosa) },
+		"signed out": func(h *harness, cookie string) {
+			h.MustApply(acme, &command.CloseSession{Hash: seal.HashToken(cookie)})
+		},
+		"organization": func(h *harness, _ string) { h.MustApply(acme, &command.DeleteOrganization{}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
 			cookie := h.signIn(rosa, time.Time{})
-			code := h.code(cookie)
+			code := h.mustAuthorize(cookie)
 			end(h, cookie)
-			_, err := h.Token(t.Context(), buys(code))
-			wantFault(t, err, authserver.CodeInvalidGrant, false)
+			_, err := h.Token(t.Context(), codeGrantRequest(code))
+			wantOAuthError(t, err, authserver.CodeInvalidGrant, false)
 		})
 	}
 	h := newHarness(t)
-	code := h.code(h.signIn(rosa, time.Time{}))
-	h.Must("", &command.DeleteApplication{ID: billing})
-	_, err := h.Token(t.Context(), buys(code))
-	wantFault(t, err, authserver.CodeInvalidClient, false)
+	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
+	h.MustApply("", &command.DeleteApplication{ID: billing})
+	_, err := h.Token(t.Context(), codeGrantRequest(code))
+	wantOAuthError(t, err, authserver.CodeInvalidClient, false)
 }
 
 // Tokens end with the session.
@@ -312,7 +314,7 @@ func TestToken_sessionEndsSoon(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
 	h.Advance(12*time.Hour - 30*time.Second)
-	if tokens := h.tokens(cookie); tokens.Expires > 30 || tokens.Expires < 20 {
+	if tokens := h.obtainTokens(cookie); tokens.Expires > 30 || tokens.Expires < 20 {
 		t.Errorf("tokens for %d s", tokens.Expires)
 	}
 }
@@ -320,16 +322,16 @@ func TestToken_sessionEndsSoon(t *testing.T) {
 // A code survives what goes wrong on our side.
 func TestToken_unavailable(t *testing.T) {
 	h := newHarness(t)
-	code := h.code(h.signIn(rosa, time.Time{}))
-	h.Cut(true)
-	if _, err := h.Token(t.Context(), buys(code)); directory.KindOf(err) != directory.KindUnavailable {
+	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
+	h.SetUnavailable(true)
+	if _, err := h.Token(t.Context(), codeGrantRequest(code)); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("cut off: %v", err)
 	}
-	h.Cut(false)
-	if _, err := h.node(seal.GenerateKeyring()).Token(t.Context(), buys(code)); err == nil {
+	h.SetUnavailable(false)
+	if _, err := h.newNode(seal.GenerateKeyring()).Token(t.Context(), codeGrantRequest(code)); err == nil {
 		t.Error("another region's node took the code")
 	}
-	if _, err := h.Token(t.Context(), buys(code)); err != nil {
+	if _, err := h.Token(t.Context(), codeGrantRequest(code)); err != nil {
 		t.Error(err)
 	}
 }
@@ -338,46 +340,46 @@ func TestToken_unavailable(t *testing.T) {
 func TestUserinfo(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
-	access := h.tokens(cookie).Access.Reveal()
-	claims, err := h.node(h.ring).Userinfo(t.Context(), access)
+	access := h.obtainTokens(cookie).Access.Reveal()
+	claims, err := h.newNode(h.ring).Userinfo(t.Context(), access)
 	if err != nil || claims.Subject != rosa || claims.Email != "rosa@acme.example" || claims.Session != h.session(cookie).ID {
 		t.Errorf("%+v, %v", claims, err)
 	}
 	for name, token := range map[string]string{
-		"none": "", "garbage": "garbage", "a code": h.code(cookie), "the cookie": cookie, "changed": access[:len(access)-8] + "AAAAAAAA",
-		"huge": strings.Repeat("A", 1<<20), "an ID token": h.tokens(cookie).ID.Reveal(),
+		"none": "", "garbage": "garbage", "a code": h.mustAuthorize(cookie), "the cookie": cookie, "changed": access[:len(access)-8] + "AAAAAAAA",
+		"huge": strings.Repeat("A", 1<<20), "an ID token": h.obtainTokens(cookie).ID.Reveal(),
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Userinfo(t.Context(), token)
-			wantFault(t, err, authserver.CodeInvalidToken, false)
+			wantOAuthError(t, err, authserver.CodeInvalidToken, false)
 		})
 	}
-	h.Cut(true)
+	h.SetUnavailable(true)
 	if _, err := h.Userinfo(t.Context(), access); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("cut off: %v", err)
 	}
-	h.Cut(false)
+	h.SetUnavailable(false)
 	h.deactivate(rosa)
 	_, err = h.Userinfo(t.Context(), access)
-	wantFault(t, err, authserver.CodeInvalidToken, false)
+	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
 }
 
 // An access token ends after two minutes, and with its application.
-func TestUserinfo_ends(t *testing.T) {
+func TestUserinfo_rejectsExpiredToken(t *testing.T) {
 	h := newHarness(t)
-	access := h.tokens(h.signIn(rosa, time.Time{})).Access.Reveal()
-	h.Advance(apps.TokenLife - time.Second)
+	access := h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal()
+	h.Advance(apps.TokenLifetime - time.Second)
 	if _, err := h.Userinfo(t.Context(), access); err != nil {
 		t.Error(err)
 	}
 	h.Advance(time.Second)
 	_, err := h.Userinfo(t.Context(), access)
-	wantFault(t, err, authserver.CodeInvalidToken, false)
+	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
 
-	access = h.tokens(h.signIn(rosa, time.Time{})).Access.Reveal()
-	h.Must("", &command.DeleteApplication{ID: billing})
+	access = h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal()
+	h.MustApply("", &command.DeleteApplication{ID: billing})
 	_, err = h.Userinfo(t.Context(), access)
-	wantFault(t, err, authserver.CodeInvalidToken, false)
+	wantOAuthError(t, err, authserver.CodeInvalidToken, false)
 }
 
 // A new key is published an hour before it signs, and the old one for a day after it signed last; so that no application that
@@ -387,9 +389,9 @@ func TestKeySet_rotation(t *testing.T) {
 	first := h.FSM.View().SigningKeys(directory.KeyIDToken)[0].ID
 	signer := func() string {
 		t.Helper()
-		text := h.tokens(h.signIn(rosa, time.Time{})).ID.Reveal()
-		h.claims(text) // checks the signature
-		head, _, _ := strings.Cut(text, ".")
+		idToken := h.obtainTokens(h.signIn(rosa, time.Time{})).ID.Reveal()
+		h.verifyJWT(idToken) // checks the signature
+		head, _, _ := strings.Cut(idToken, ".")
 		raw, _ := base64.RawURLEncoding.DecodeString(head)
 		var header struct {
 			KeyID string `json:"kid"`
@@ -413,7 +415,7 @@ func TestKeySet_rotation(t *testing.T) {
 		return len(set.Keys)
 	}
 	h.Advance(30 * 24 * time.Hour)
-	second := h.key()
+	second := h.addSigningKey()
 	if signer() != first || published() != 2 {
 		t.Errorf("at once: %s signs, %d published", signer(), published())
 	}

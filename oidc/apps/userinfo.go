@@ -11,18 +11,18 @@ import (
 // Userinfo returns the claims that an access token allows, as of now (OpenID Connect Core §5.3). Errors: *authserver.Error with
 // authserver.CodeInvalidToken, also when the session has ended meanwhile; KindUnavailable when this node cannot know.
 func (s *Service) Userinfo(ctx context.Context, token string) (claims Claims, err error) {
-	defer s.count("userinfo", &err)
-	t, ok := s.openAccess(token)
+	defer s.countRequest("userinfo", &err)
+	t, ok := s.openAccessToken(token)
 	if !ok {
-		return Claims{}, authserver.Refuse(authserver.CodeInvalidToken, "the access token is not accepted: it has expired or is not one of ours")
+		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the access token is not accepted: it has expired or is not one of ours")
 	}
 	// The session was there when the token was made, so what this node does not see it may not see yet.
-	var who Who
+	var principal Principal
 	var o *state.Organization
 	var application *directory.Application
-	_, ok, err = s.find(ctx, func(view *state.View) (found bool) {
+	_, ok, err = s.findInView(ctx, func(view *state.View) (found bool) {
 		if application, found = view.Application(t.Application); found {
-			who, o, found = s.behind(view, directory.Hash(t.Session))
+			principal, o, found = s.sessionPrincipal(view, directory.Hash(t.Session))
 		}
 		return found
 	})
@@ -30,7 +30,7 @@ func (s *Service) Userinfo(ctx context.Context, token string) (claims Claims, er
 	case err != nil:
 		return Claims{}, err
 	case !ok:
-		return Claims{}, authserver.Refuse(authserver.CodeInvalidToken, "the session of this access token has ended")
+		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the session of this access token has ended")
 	}
-	return s.claimsOf(o, who, application, t.Scopes, maxTeamsAsked), nil
+	return s.buildClaims(o, principal, application, t.Scopes, maxUserinfoTeams), nil
 }

@@ -15,26 +15,26 @@ import (
 const sharedAddress = "it@acme.example"
 
 // signIn signs in with a passkey.
-func (h *harness) signIn(key *localtest.Authenticator) Person {
+func (h *harness) signIn(key *localtest.Authenticator) Caller {
 	h.Helper()
-	browser, response := h.ask(key)
+	browser, response := h.signChallenge(key)
 	step, err := h.CheckPasskey(h.Context(), browser, response)
 	if err != nil {
 		h.Fatal(err)
 	}
-	return h.person(step.SignedIn)
+	return h.caller(step.SignedIn)
 }
 
-// root signs in as the root user.
-func (h *harness) root() (Person, *localtest.Authenticator) {
+// signInAsRoot signs in as the root user.
+func (h *harness) signInAsRoot() (Caller, *localtest.Authenticator) {
 	h.Helper()
-	key := newKey()
-	h.enrol(rootAddress, key)
+	key := newAuthenticator()
+	h.enroll(rootAddress, key)
 	return h.signIn(key), key
 }
 
-// moves returns the seqs of the changes that may be taken back.
-func (h *harness) moves() []uint64 {
+// addressChangeSeqs returns the seqs of the changes that may be taken back.
+func (h *harness) addressChangeSeqs() []uint64 {
 	o, _ := h.FSM.View().Organization(acme)
 	var seqs []uint64
 	for _, move := range o.Record().RootMoves {
@@ -43,195 +43,195 @@ func (h *harness) moves() []uint64 {
 	return seqs
 }
 
-// move gives the root user another address.
-func (h *harness) move(root Person, to string) {
+// changeRootAddress gives the root user another address.
+func (h *harness) changeRootAddress(root Caller, to string) {
 	h.Helper()
-	cookie, err := h.AskAddress(h.Context(), root, to)
+	cookie, err := h.RequestAddressChange(h.Context(), root, to)
 	if err != nil {
 		h.Fatal(err)
 	}
-	if moved, err := h.ConfirmAddress(h.Context(), root, visit(cookie), h.mailed(to)); err != nil || moved.Email != to {
-		h.Fatalf("%+v, %v", moved, err)
+	if change, err := h.ConfirmAddressChange(h.Context(), root, newBrowser(cookie), h.takeCode(to)); err != nil || change.Email != to {
+		h.Fatalf("%+v, %v", change, err)
 	}
 }
 
-func TestAddress(t *testing.T) {
+func TestAddressChange_requiresEmailedCode(t *testing.T) {
 	h := newHarness(t)
-	root, key := h.root()
-	cookie, err := h.AskAddress(t.Context(), root, " IT@acme.example ")
+	root, key := h.signInAsRoot()
+	cookie, err := h.RequestAddressChange(t.Context(), root, " IT@acme.example ")
 	if err != nil {
 		t.Fatal(err)
 	}
-	code := h.mailed(sharedAddress)
-	other := newKey()
-	h.enrol(spareAddress, other)
+	code := h.takeCode(sharedAddress)
+	other := newAuthenticator()
+	h.enroll(breakGlassAddress, other)
 	for name, c := range map[string]struct {
-		visit Visit
-		typed string
-		want  Reason
+		browser Browser
+		input   string
+		want    Reason
 	}{
-		"another code":    {visit(cookie), wrong(code, 0), ReasonCodeWrong},
-		"no code":         {visit(cookie), "12", ReasonForm},
-		"another browser": {visit(), code, ReasonChallengeMissing},
-		"a changed one":   {visit(Cookie{Name: cookie.Name, Value: "x" + cookie.Value[1:]}), code, ReasonChallengeInvalid},
+		"another code":    {newBrowser(cookie), wrongCode(code, 0), ReasonCodeWrong},
+		"no code":         {newBrowser(cookie), "12", ReasonForm},
+		"another browser": {newBrowser(), code, ReasonChallengeMissing},
+		"a changed one":   {newBrowser(Cookie{Name: cookie.Name, Value: "x" + cookie.Value[1:]}), code, ReasonChallengeInvalid},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := h.ConfirmAddress(t.Context(), root, c.visit, c.typed)
-			h.refused(err, c.want)
+			_, err := h.ConfirmAddressChange(t.Context(), root, c.browser, c.input)
+			h.wantRefusal(err, c.want)
 		})
 	}
-	if _, err := h.CheckCode(t.Context(), visit(Cookie{Name: h.cookieName(purposeCode), Value: cookie.Value}), code); err == nil {
+	if _, err := h.CheckCode(t.Context(), newBrowser(Cookie{Name: h.cookieName(purposeCode), Value: cookie.Value}), code); err == nil {
 		t.Error("the code signs in")
 	}
-	if moved, err := h.ConfirmAddress(t.Context(), root, visit(cookie), code); err != nil || moved.Email != sharedAddress {
-		t.Fatalf("%+v, %v", moved, err)
+	if change, err := h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), code); err != nil || change.Email != sharedAddress {
+		t.Fatalf("%+v, %v", change, err)
 	}
-	again := h.signIn(key)
-	if again.User.Email() != sharedAddress || again.User.ID != root.User.ID {
-		t.Errorf("signed in as %+v", again.User)
+	renamed := h.signIn(key)
+	if renamed.User.Email() != sharedAddress || renamed.User.ID != root.User.ID {
+		t.Errorf("signed in as %+v", renamed.User)
 	}
-	_, err = h.ConfirmAddress(t.Context(), again, visit(cookie), code)
-	h.refused(err, ReasonReplayed)
+	_, err = h.ConfirmAddressChange(t.Context(), renamed, newBrowser(cookie), code)
+	h.wantRefusal(err, ReasonReplayed)
 }
 
-func TestAddress_isTheRootUsers(t *testing.T) {
+func TestAddressChange_requiresFreshRootSessionAndFreeAddress(t *testing.T) {
 	h := newHarness(t)
-	root, _ := h.root()
-	cookie, err := h.MailCode(t.Context(), MailRequest{Email: guestAddress, Organization: "acme"})
+	root, _ := h.signInAsRoot()
+	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	done, err := h.CheckCode(t.Context(), visit(cookie), h.mailed(guestAddress))
+	result, err := h.CheckCode(t.Context(), newBrowser(cookie), h.takeCode(guestAddress))
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.Must(acme, &command.ChangeGrants{Put: []command.Grant{{User: guestAddress, Role: directory.RoleOwner}}})
-	_, err = h.AskAddress(t.Context(), h.person(&done), sharedAddress)
-	h.refused(err, ReasonNotYours)
-	_, err = h.ConfirmAddress(t.Context(), h.person(&done), Visit{}, "12345678")
-	h.refused(err, ReasonNotYours)
+	h.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: guestAddress, Role: directory.RoleOwner}}})
+	_, err = h.RequestAddressChange(t.Context(), h.caller(&result), sharedAddress)
+	h.wantRefusal(err, ReasonNotLocal)
+	_, err = h.ConfirmAddressChange(t.Context(), h.caller(&result), Browser{}, "12345678")
+	h.wantRefusal(err, ReasonNotLocal)
 
-	for typed, want := range map[string]Reason{
+	for input, want := range map[string]Reason{
 		"": ReasonForm, "acme.example": ReasonForm, strings.Repeat("x", 400) + "@acme.example": ReasonForm, "\u0456t@acme.example": ReasonForm,
-		rootAddress: ReasonAddressTaken, spareAddress: ReasonAddressTaken, staffAddress: ReasonAddressTaken,
+		rootAddress: ReasonAddressTaken, breakGlassAddress: ReasonAddressTaken, staffAddress: ReasonAddressTaken,
 	} {
-		_, err := h.AskAddress(t.Context(), root, typed)
-		h.refused(err, want)
+		_, err := h.RequestAddressChange(t.Context(), root, input)
+		h.wantRefusal(err, want)
 	}
-	if letters := h.mail(); len(letters) != 0 {
-		t.Errorf("letters %v", letters)
+	if emails := h.takeEmails(); len(emails) != 0 {
+		t.Errorf("letters %v", emails)
 	}
-	h.Advance(freshness)
-	_, err = h.AskAddress(t.Context(), root, sharedAddress)
-	h.refused(err, ReasonNotFresh)
-	_, err = h.ConfirmAddress(t.Context(), root, Visit{}, "12345678")
-	h.refused(err, ReasonNotFresh)
+	h.Advance(maxSignInAge)
+	_, err = h.RequestAddressChange(t.Context(), root, sharedAddress)
+	h.wantRefusal(err, ReasonNotFresh)
+	_, err = h.ConfirmAddressChange(t.Context(), root, Browser{}, "12345678")
+	h.wantRefusal(err, ReasonNotFresh)
 }
 
-func TestAddress_bounded(t *testing.T) {
+func TestAddressChange_bounded(t *testing.T) {
 	h := newHarness(t)
-	root, _ := h.root()
+	root, _ := h.signInAsRoot()
 	var cookie Cookie
 	var err error
-	for i := range maxMails { // whatever the address
-		if cookie, err = h.AskAddress(t.Context(), root, string(rune('a'+i))+"@elsewhere.example"); err != nil {
+	for i := range maxEmailsPerNetwork { // whatever the address
+		if cookie, err = h.RequestAddressChange(t.Context(), root, string(rune('a'+i))+"@elsewhere.example"); err != nil {
 			t.Fatal(err)
 		}
 	}
-	_, err = h.AskAddress(t.Context(), root, sharedAddress)
-	h.refused(err, ReasonTooManyMails)
-	letters := h.mail()
-	if len(letters) != maxMails {
-		t.Fatalf("%d letters", len(letters))
+	_, err = h.RequestAddressChange(t.Context(), root, sharedAddress)
+	h.wantRefusal(err, ReasonTooManyEmails)
+	emails := h.takeEmails()
+	if len(emails) != maxEmailsPerNetwork {
+		t.Fatalf("%d letters", len(emails))
 	}
-	code := mailedCode.FindStringSubmatch(letters[len(letters)-1].String())[1]
-	for i := range maxTries {
-		_, err = h.ConfirmAddress(t.Context(), root, visit(cookie), wrong(code, i))
-		h.refused(err, ReasonCodeWrong)
+	code := emailCodePattern.FindStringSubmatch(emails[len(emails)-1].String())[1]
+	for i := range maxAttempts {
+		_, err = h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), wrongCode(code, i))
+		h.wantRefusal(err, ReasonCodeWrong)
 	}
-	_, err = h.ConfirmAddress(t.Context(), root, visit(cookie), code)
-	h.refused(err, ReasonTries)
+	_, err = h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), code)
+	h.wantRefusal(err, ReasonTooManyAttempts)
 	h.Advance(challengeLifetime)
-	_, err = h.ConfirmAddress(t.Context(), root, visit(cookie), code)
-	h.refused(err, ReasonChallengeExpired)
+	_, err = h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), code)
+	h.wantRefusal(err, ReasonChallengeExpired)
 }
 
 // Of two clicks at a time one counts.
-func TestAddress_race(t *testing.T) {
+func TestAddressChange_concurrentConfirmations(t *testing.T) {
 	h := newHarness(t)
-	root, _ := h.root()
-	cookie, err := h.AskAddress(t.Context(), root, sharedAddress)
+	root, _ := h.signInAsRoot()
+	cookie, err := h.RequestAddressChange(t.Context(), root, sharedAddress)
 	if err != nil {
 		t.Fatal(err)
 	}
-	code := h.mailed(sharedAddress)
-	var won atomic.Int32
-	var clicks sync.WaitGroup
+	code := h.takeCode(sharedAddress)
+	var succeeded atomic.Int32
+	var wg sync.WaitGroup
 	for range 4 {
-		clicks.Go(func() {
-			if _, err := h.ConfirmAddress(t.Context(), root, visit(cookie), code); err == nil {
-				won.Add(1)
+		wg.Go(func() {
+			if _, err := h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), code); err == nil {
+				succeeded.Add(1)
 			}
 		})
 	}
-	clicks.Wait()
-	if won.Load() != 1 || len(h.moves()) != 1 {
-		t.Errorf("%d clicks counted, changes %v", won.Load(), h.moves())
+	wg.Wait()
+	if succeeded.Load() != 1 || len(h.addressChangeSeqs()) != 1 {
+		t.Errorf("%d clicks counted, changes %v", succeeded.Load(), h.addressChangeSeqs())
 	}
 }
 
 // The address before is told, and may take the change back: once, within a week, in its own region.
-func TestTakeBack(t *testing.T) {
+func TestUndoAddressChange(t *testing.T) {
 	h := newHarness(t)
-	root, key := h.root()
-	h.move(root, sharedAddress)
-	seq := h.moves()[0]
+	root, key := h.signInAsRoot()
+	h.changeRootAddress(root, sharedAddress)
+	seq := h.addressChangeSeqs()[0]
 	link := func() string {
 		t.Helper()
-		if err := h.MailMoved(t.Context(), acme, seq); err != nil {
+		if err := h.SendAddressChangeNotice(t.Context(), acme, seq); err != nil {
 			t.Fatal(err)
 		}
-		letters := h.mail()
-		if len(letters) != 1 || letters[0].To != rootAddress || !strings.Contains(letters[0].String(), "changed its address: "+sharedAddress) {
-			t.Fatalf("letters %v", letters)
+		emails := h.takeEmails()
+		if len(emails) != 1 || emails[0].To != rootAddress || !strings.Contains(emails[0].String(), "changed its address: "+sharedAddress) {
+			t.Fatalf("letters %v", emails)
 		}
-		_, token, _ := strings.Cut(letters[0].String(), origin+TakeBackPath)
+		_, token, _ := strings.Cut(emails[0].String(), origin+UndoAddressPath)
 		token, _, _ = strings.Cut(token, "\n")
 		return token
 	}
 	token, second := link(), link() // a mail may be sent twice
 	for name, bad := range map[string]string{
-		"none": "", "cut": token[:20], "too long": strings.Repeat("x", 1<<20), "a set-up link": h.link(sharedAddress),
+		"none": "", "cut": token[:20], "too long": strings.Repeat("x", 1<<20), "a set-up link": h.enrollmentToken(sharedAddress),
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := h.TakeBack(t.Context(), bad)
-			h.refused(err, ReasonTakeBack)
+			_, err := h.UndoAddressChange(t.Context(), bad)
+			h.wantRefusal(err, ReasonUndoLink)
 		})
 	}
-	_, err := h.service("us", "https://us.example.com/login").TakeBack(t.Context(), token)
-	h.refused(err, ReasonTakeBack)
+	_, err := h.newService("us", "https://us.example.com/login").UndoAddressChange(t.Context(), token)
+	h.wantRefusal(err, ReasonUndoLink)
 
-	if found, err := h.AskTakeBack(t.Context(), token); err != nil || found.Before != rootAddress || found.Present != sharedAddress {
-		t.Errorf("%+v, %v", found, err)
+	if change, err := h.PreviewAddressUndo(t.Context(), token); err != nil || change.Previous != rootAddress || change.Current != sharedAddress {
+		t.Errorf("%+v, %v", change, err)
 	}
 	h.signIn(key) // looking changed nothing
-	if _, err := h.TakeBack(t.Context(), second); err != nil {
+	if _, err := h.UndoAddressChange(t.Context(), second); err != nil {
 		t.Fatal(err)
 	}
-	_, err = h.TakeBack(t.Context(), token)
-	h.refused(err, ReasonTakeBack)
-	browser, response := h.ask(key)
+	_, err = h.UndoAddressChange(t.Context(), token)
+	h.wantRefusal(err, ReasonUndoLink)
+	browser, response := h.signChallenge(key)
 	_, err = h.CheckPasskey(t.Context(), browser, response)
-	h.refused(err, ReasonPasskeyUnknown)
-	if err := h.MailMoved(t.Context(), acme, seq); directory.KindOf(err) != directory.KindNotFound {
+	h.wantRefusal(err, ReasonPasskeyUnknown)
+	if err := h.SendAddressChangeNotice(t.Context(), acme, seq); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("told of what is taken back: %v", err)
 	}
 
-	root, _ = h.root()
-	h.move(root, sharedAddress)
-	seq = h.moves()[0]
+	root, _ = h.signInAsRoot()
+	h.changeRootAddress(root, sharedAddress)
+	seq = h.addressChangeSeqs()[0]
 	token = link()
 	h.Advance(7 * 24 * time.Hour)
-	_, err = h.AskTakeBack(t.Context(), token)
-	h.refused(err, ReasonTakeBack)
+	_, err = h.PreviewAddressUndo(t.Context(), token)
+	h.wantRefusal(err, ReasonUndoLink)
 }

@@ -14,9 +14,9 @@ import (
 type purpose string
 
 const (
-	purposeAssert purpose = "domicile_passkey" // sign in with a passkey
-	purposeCode   purpose = "domicile_code"    // type the code that was mailed
-	purposeEnrol  purpose = "domicile_enrol"   // add a passkey
+	purposeAssert   purpose = "domicile_passkey" // sign in with a passkey
+	purposeCode     purpose = "domicile_code"    // type the code that was mailed
+	purposeRegister purpose = "domicile_enrol"   // add a passkey
 
 	purposeAddress purpose = "domicile_address" // type the code that was mailed to another address of the root user
 )
@@ -24,12 +24,12 @@ const (
 const (
 	challengeFormat   = 1
 	challengeLifetime = 10 * time.Minute
-	// rememberSlack keeps a used challenge beyond its own expiry, so that clocks that differ cannot revive it.
-	rememberSlack = 5 * time.Minute
+	// clockSkewMargin keeps a used challenge beyond its own expiry, so that clocks that differ cannot revive it.
+	clockSkewMargin = 5 * time.Minute
 
 	maxCookieBytes = 4 << 10 // what browsers keep
-	// challengeGrain is the size that challenges are padded to, so that their length does not reveal their content.
-	challengeGrain = 1 << 10
+	// challengeBlockSize is the size that challenges are padded to, so that their length does not reveal their content.
+	challengeBlockSize = 1 << 10
 )
 
 // challenge is a sign-in, or the registration of a passkey, in progress. It is stored only in a sealed cookie of the browser that
@@ -38,27 +38,27 @@ type challenge struct {
 	Format  int    `json:"v"`
 	ID      string `json:"id"` // the same for all steps of a sign-in; the ledger accepts it once
 	Expires int64  `json:"exp"`
-	// Void marks a challenge that no code solves: its address or first step was wrong. It looks like a real one, but no code was
+	// Decoy marks a challenge that no code solves: its address or first step was wrong. It looks like a real one, but no code was
 	// mailed.
-	Void   bool   `json:"void"`
-	Signed string `json:"signed"` // what the passkey has to sign
-	Handle string `json:"handle"` // of the credentials that a new passkey is for
+	Decoy             bool   `json:"void"`
+	WebAuthnChallenge string `json:"signed"` // what the passkey has to sign
+	UserHandle        string `json:"handle"` // of the credentials that a new passkey is for
 
 	Organization directory.OrganizationID `json:"org"`
 	Email        string                   `json:"mail"`
 	Code         string                   `json:"code"` // that was mailed
-	First        factor                   `json:"first"`
+	FirstFactor  firstFactor              `json:"first"`
 }
 
-// factor is the first step of a sign-in with two.
-type factor struct {
+// firstFactor is the first step of a sign-in with two.
+type firstFactor struct {
 	Recovery  []byte `json:"rec,omitempty"` // hash of the recovery code
 	Passkey   []byte `json:"key,omitempty"` // hash of the passkey's id
 	SignCount uint32 `json:"count"`
 }
 
-// done reports whether there was a first step.
-func (f *factor) done() bool { return len(f.Recovery) > 0 || len(f.Passkey) > 0 }
+// isSet reports whether there was a first step.
+func (f *firstFactor) isSet() bool { return len(f.Recovery) > 0 || len(f.Passkey) > 0 }
 
 // Cookie is what to give to the browser: Secure, HttpOnly, SameSite=Lax, Path=/.
 type Cookie struct {
@@ -81,24 +81,24 @@ func (s *Service) newChallenge() challenge {
 	return challenge{Format: challengeFormat, ID: seal.NewID(), Expires: s.deps.Now().Add(challengeLifetime).Unix()}
 }
 
-// cookie seals a challenge for the browser.
-func (s *Service) cookie(p purpose, c *challenge) (Cookie, *Refusal) {
+// sealChallenge seals a challenge for the browser.
+func (s *Service) sealChallenge(p purpose, c *challenge) (Cookie, *Refusal) {
 	plain, err := json.Marshal(c)
 	if err != nil {
 		return Cookie{}, refuse(ReasonInternal, err)
 	}
-	if over := len(plain) % challengeGrain; over > 0 {
-		plain = append(plain, bytes.Repeat([]byte{' '}, challengeGrain-over)...)
+	if over := len(plain) % challengeBlockSize; over > 0 {
+		plain = append(plain, bytes.Repeat([]byte{' '}, challengeBlockSize-over)...)
 	}
 	name := s.cookieName(p)
 	sealed := s.box.SealText(plain, []byte(name))
 	return Cookie{Name: name, Value: sealed, MaxAge: challengeLifetime}, nil
 }
 
-// recall opens the challenge that this browser began.
-func (s *Service) recall(p purpose, visit *Visit) (*challenge, *Refusal) {
+// openChallenge opens the challenge that this browser began.
+func (s *Service) openChallenge(p purpose, browser *Browser) (*challenge, *Refusal) {
 	name := s.cookieName(p)
-	value, ok := visit.cookie(name)
+	value, ok := browser.cookie(name)
 	if !ok {
 		return nil, refuse(ReasonChallengeMissing, nil)
 	}
@@ -115,7 +115,7 @@ func (s *Service) recall(p purpose, visit *Visit) (*challenge, *Refusal) {
 // hash is what the ledger remembers of a used challenge.
 func (c *challenge) hash() directory.Hash { return seal.HashToken("local challenge " + c.ID) }
 
-// remembered returns until when the ledger remembers the challenge.
-func (c *challenge) remembered() directory.Time {
-	return directory.Time(time.Unix(c.Expires, 0).Add(rememberSlack).UnixMicro())
+// retainUntil returns until when the ledger remembers the challenge.
+func (c *challenge) retainUntil() directory.Time {
+	return directory.Time(time.Unix(c.Expires, 0).Add(clockSkewMargin).UnixMicro())
 }

@@ -13,117 +13,117 @@ import (
 
 // RecoveryRequest is a recovery code and the address it belongs to, as entered.
 type RecoveryRequest struct {
-	Email string
-	Code  string
-	Visit Visit
+	Email   string
+	Code    string
+	Browser Browser
 }
 
 // CheckRecovery checks a recovery code as the first step and, if it is right, mails a code for the second. A wrong one gets the same
 // response, with a void challenge. The error is a *Refusal.
 func (s *Service) CheckRecovery(ctx context.Context, req RecoveryRequest) (Cookie, error) {
 	cookie, refusal := s.checkRecovery(ctx, req)
-	return cookie, s.judged(ctx, "recovery", outcomeNext, refusal)
+	return cookie, s.recordStep(ctx, "recovery", outcomeNext, refusal)
 }
 
 func (s *Service) checkRecovery(ctx context.Context, req RecoveryRequest) (Cookie, *Refusal) {
-	email, code := foldEmail(req.Email), foldRecovery(req.Code)
+	email, code := normalizeEmail(req.Email), normalizeRecoveryCode(req.Code)
 	if email == "" || code == "" {
 		return Cookie{}, refuse(ReasonForm, nil)
 	}
-	view, refusal := s.confirmed(ctx)
+	view, refusal := s.confirmedView(ctx)
 	if refusal != nil {
 		return Cookie{}, refusal
 	}
 	c := s.newChallenge()
 	hash := recoveryHash(code)
-	c.First = factor{Recovery: hash[:]}
-	if who, ok := recoverer(view, hash, email); ok {
-		return s.mailCode(ctx, &c, &who, &req.Visit, "")
+	c.FirstFactor = firstFactor{Recovery: hash[:]}
+	if acct, ok := accountByRecoveryCode(view, hash, email); ok {
+		return s.issueCode(ctx, &c, &acct, &req.Browser, "")
 	}
 	// Only the address is known: its domain determines the organization, as for unknown people.
-	if o, ok := organization(view, "", email); ok {
-		s.recordTry(ctx, o.Record().ID, email, &Refusal{Reason: ReasonRecoveryWrong}, &req.Visit)
+	if o, ok := findOrganization(view, "", email); ok {
+		s.recordFailure(ctx, o.Record().ID, email, &Refusal{Reason: ReasonRecoveryWrong}, &req.Browser)
 	}
-	return s.mailNothing(ctx, &c, "", email)
+	return s.issueDecoy(ctx, &c, "", email)
 }
 
-// recoverer finds the account that has this unused recovery code.
-func recoverer(view *state.View, hash directory.Hash, email string) (signer, bool) {
+// accountByRecoveryCode finds the account that has this unused recovery code.
+func accountByRecoveryCode(view *state.View, hash directory.Hash, email string) (account, bool) {
 	credentials, ok := view.CredentialsByRecovery(hash)
 	if !ok || credentials.Email != email {
-		return signer{}, false
+		return account{}, false
 	}
 	o, ok := view.Organization(credentials.Organization)
 	if !ok {
-		return signer{}, false
+		return account{}, false
 	}
-	who, ok := signerOf(o, email)
-	return who, ok && who.takesRecovery()
+	acct, ok := findLocalAccount(o, email)
+	return acct, ok && acct.usesRecoveryCodes()
 }
 
-// MailRequest asks for a code by e-mail, for an invited person.
-type MailRequest struct {
+// EmailCodeRequest asks for a code by e-mail, for an invited person.
+type EmailCodeRequest struct {
 	Email        string
 	Organization string // slug; empty: one that invited the address
-	Place        string // the network that it came from; empty: this machine
-	Visit        Visit
+	Network      string // the network that it came from; empty: this machine
+	Browser      Browser
 }
 
-// MailCode mails a code to an invited person. Everybody else gets the same response, with a void challenge. The error is a *Refusal.
-func (s *Service) MailCode(ctx context.Context, req MailRequest) (Cookie, error) {
-	cookie, refusal := s.mailInvited(ctx, req)
-	return cookie, s.judged(ctx, "mail", outcomeNext, refusal)
+// RequestEmailCode mails a code to an invited person. Everybody else gets the same response, with a void challenge. The error is a *Refusal.
+func (s *Service) RequestEmailCode(ctx context.Context, req EmailCodeRequest) (Cookie, error) {
+	cookie, refusal := s.requestEmailCode(ctx, req)
+	return cookie, s.recordStep(ctx, "mail", outcomeNext, refusal)
 }
 
-func (s *Service) mailInvited(ctx context.Context, req MailRequest) (Cookie, *Refusal) {
-	email, slug := foldEmail(req.Email), req.Organization
+func (s *Service) requestEmailCode(ctx context.Context, req EmailCodeRequest) (Cookie, *Refusal) {
+	email, slug := normalizeEmail(req.Email), req.Organization
 	if email == "" || slug != "" && directory.ValidateSlug(slug) != nil {
 		return Cookie{}, refuse(ReasonForm, nil)
 	}
-	view, refusal := s.confirmed(ctx)
+	view, refusal := s.confirmedView(ctx)
 	if refusal != nil {
 		return Cookie{}, refusal
 	}
 	c := s.newChallenge()
-	o, ok := organization(view, slug, email)
+	o, ok := findOrganization(view, slug, email)
 	if slug == "" {
-		if inviter, found := inviting(view, email, s.now()); found {
+		if inviter, found := findInvitingOrganization(view, email, s.now()); found {
 			o, ok = inviter, true
 		}
 	}
 	if !ok {
-		return s.mailNothing(ctx, &c, "", email)
+		return s.issueDecoy(ctx, &c, "", email)
 	}
-	who, ok := signerOf(o, email)
-	if !ok || who.kind != directory.AccountInvited {
-		return s.mailNothing(ctx, &c, o.Record().ID, email)
+	acct, ok := findLocalAccount(o, email)
+	if !ok || acct.kind != directory.AccountInvited {
+		return s.issueDecoy(ctx, &c, o.Record().ID, email)
 	}
-	return s.mailCode(ctx, &c, &who, &req.Visit, req.Place)
+	return s.issueCode(ctx, &c, &acct, &req.Browser, req.Network)
 }
 
-// inviting finds the organization in which an address can sign in with a mailed code. Any organization can invite any address, so a
+// findInvitingOrganization finds the organization in which an address can sign in with a mailed code. Any organization can invite any address, so a
 // new invitation must not divert people from the organization that they use. If there are several, it prefers the one that has the
 // address's domain, then one that would open a session, then one where the person has signed in, then one without an open invitation,
 // then the newest. The email names the organization. It always searches all organizations, so that the response time reveals nothing.
-func inviting(view *state.View, email string, now directory.Time) (found *state.Organization, ok bool) {
+func findInvitingOrganization(view *state.View, email string, now directory.Time) (found *state.Organization, ok bool) {
 	domain := directory.EmailDomain(email)
 	bestRank, newest := 0, directory.Time(0)
 	for o := range view.Organizations() {
-		who, signs := signerOf(o, email)
-		if !signs || who.kind != directory.AccountInvited {
+		acct, canSignIn := findLocalAccount(o, email)
+		if !canSignIn || acct.kind != directory.AccountInvited {
 			continue
 		}
-		user, _ := o.User(who.user)
+		user, _ := o.User(acct.user)
 		rank := 0
 		switch {
-		case o.Lapsed(user, now):
+		case o.InvitationExpired(user, now):
 		case slices.Contains(o.Record().Domains, domain):
 			rank = 5
-		case o.ShutsOut(user, now):
+		case o.IsLockedOut(user, now):
 			rank = 1
 		case o.SignedInSinceChange(user):
 			rank = 4
-		case who.invitation == nil: // An import, a conversion or a change of address leads here without the person's consent.
+		case acct.invitation == nil: // An import, a conversion or a change of address leads here without the person's consent.
 			rank = 3
 		default:
 			rank = 2
@@ -135,138 +135,138 @@ func inviting(view *state.View, email string, now directory.Time) (found *state.
 	return found, found != nil
 }
 
-func organization(view *state.View, slug, email string) (*state.Organization, bool) {
+func findOrganization(view *state.View, slug, email string) (*state.Organization, bool) {
 	if slug != "" {
 		return view.OrganizationBySlug(slug)
 	}
 	return view.OrganizationByDomain(directory.EmailDomain(email))
 }
 
-// mailCode continues a challenge that requires a code, and sends the code unless the limit on e-mails is reached.
-func (s *Service) mailCode(ctx context.Context, c *challenge, who *signer, visit *Visit, place string) (Cookie, *Refusal) {
-	if !s.takesMail() {
-		return Cookie{}, s.refuseMail(ctx)
+// issueCode continues a challenge that requires a code, and sends the code unless the limit on e-mails is reached.
+func (s *Service) issueCode(ctx context.Context, c *challenge, acct *account, browser *Browser, network string) (Cookie, *Refusal) {
+	if !s.canSendEmail() {
+		return Cookie{}, s.refuseEmail(ctx)
 	}
-	first := "" // anybody may ask
-	if c.First.done() {
-		first = "first step"
+	stage := "" // anybody may ask
+	if c.FirstFactor.isSet() {
+		stage = "first step"
 	}
-	sends, refusal := s.maySend(ctx, place, string(who.organization.ID), who.email, first)
+	allowed, refusal := s.allowEmail(ctx, network, string(acct.organization.ID), acct.email, stage)
 	if refusal != nil {
 		return Cookie{}, refusal
 	}
-	c.Organization, c.Email, c.Code, c.Void = who.organization.ID, who.email, newMailedCode(), !sends
+	c.Organization, c.Email, c.Code, c.Decoy = acct.organization.ID, acct.email, newEmailCode(), !allowed
 	c.Expires = s.deps.Now().Add(challengeLifetime).Unix() // the page before may have been open for long
-	cookie, refusal := s.cookie(purposeCode, c)
+	cookie, refusal := s.sealChallenge(purposeCode, c)
 	switch {
 	case refusal != nil:
 		return Cookie{}, refusal
-	case sends && !s.queue.enter():
-		return Cookie{}, s.refuseMail(ctx)
-	case sends:
-		s.sendCode(ctx, s.codeLetter(who, c, cmp.Or(visit.Language, s.deps.Language)), challengeLifetime)
+	case allowed && !s.queue.tryAcquire():
+		return Cookie{}, s.refuseEmail(ctx)
+	case allowed:
+		s.sendInBackground(ctx, s.signInCodeEmail(acct, c, cmp.Or(browser.Language, s.deps.Language)), challengeLifetime)
 	default:
-		s.deps.Metrics.mails.WithLabelValues(mailLimited).Inc()
-		s.recordTry(ctx, c.Organization, c.Email, &Refusal{Reason: ReasonMailLimited}, visit)
+		s.deps.Metrics.emails.WithLabelValues(emailLimited).Inc()
+		s.recordFailure(ctx, c.Organization, c.Email, &Refusal{Reason: ReasonEmailLimited}, browser)
 	}
 	return cookie, nil
 }
 
-// mailNothing does for an unknown address what mailCode does, without the mail.
-func (s *Service) mailNothing(ctx context.Context, c *challenge, org directory.OrganizationID, email string) (Cookie, *Refusal) {
-	if !s.takesMail() {
-		return Cookie{}, s.refuseMail(ctx)
+// issueDecoy does for an unknown address what issueCode does, without the mail.
+func (s *Service) issueDecoy(ctx context.Context, c *challenge, org directory.OrganizationID, email string) (Cookie, *Refusal) {
+	if !s.canSendEmail() {
+		return Cookie{}, s.refuseEmail(ctx)
 	}
-	if refusal := s.pretend(ctx); refusal != nil {
+	if refusal := s.simulateCount(ctx); refusal != nil {
 		return Cookie{}, refusal
 	}
 	if org == "" {
 		org = directory.OrganizationID(seal.NewID()) // as long as a real one
 	}
-	c.Void, c.Organization, c.Email, c.Code = true, org, email, newMailedCode()
-	return s.cookie(purposeCode, c)
+	c.Decoy, c.Organization, c.Email, c.Code = true, org, email, newEmailCode()
+	return s.sealChallenge(purposeCode, c)
 }
 
 // CheckCode takes the code that was mailed and opens the session. The error is a *Refusal.
-func (s *Service) CheckCode(ctx context.Context, visit Visit, typed string) (SignedIn, error) {
-	done, refusal := s.checkCode(ctx, &visit, typed)
-	if err := s.judged(ctx, "code", outcomeOK, refusal); err != nil {
+func (s *Service) CheckCode(ctx context.Context, browser Browser, input string) (SignedIn, error) {
+	result, refusal := s.checkCode(ctx, &browser, input)
+	if err := s.recordStep(ctx, "code", outcomeOK, refusal); err != nil {
 		return SignedIn{}, err
 	}
-	done.Drop = s.cookieName(purposeCode)
-	return *done, nil
+	result.ClearCookie = s.cookieName(purposeCode)
+	return *result, nil
 }
 
-func (s *Service) checkCode(ctx context.Context, visit *Visit, typed string) (*SignedIn, *Refusal) {
-	c, refusal := s.recall(purposeCode, visit)
+func (s *Service) checkCode(ctx context.Context, browser *Browser, input string) (*SignedIn, *Refusal) {
+	c, refusal := s.openChallenge(purposeCode, browser)
 	if refusal != nil {
 		return nil, refusal
 	}
-	done, refusal := s.answer(ctx, c, visit, typed)
+	result, refusal := s.redeemCode(ctx, c, browser, input)
 	if refusal != nil {
-		s.recordTry(ctx, c.Organization, c.Email, refusal, visit)
+		s.recordFailure(ctx, c.Organization, c.Email, refusal, browser)
 	}
-	return done, refusal
+	return result, refusal
 }
 
-// answer checks the code that was entered for a challenge.
-func (s *Service) answer(ctx context.Context, c *challenge, visit *Visit, typed string) (*SignedIn, *Refusal) {
-	code := foldMailedCode(typed)
+// redeemCode checks the code that was entered for a challenge.
+func (s *Service) redeemCode(ctx context.Context, c *challenge, browser *Browser, input string) (*SignedIn, *Refusal) {
+	code := normalizeEmailCode(input)
 	if code == "" {
 		return nil, refuse(ReasonForm, nil)
 	}
-	tries, refusal := s.mayTry(ctx, c)
+	allowed, refusal := s.allowAttempt(ctx, c)
 	if refusal != nil {
 		return nil, refusal
 	}
-	right := subtle.ConstantTimeCompare([]byte(code), []byte(c.Code)) == 1
-	view, refusal := s.confirmed(ctx)
+	matches := subtle.ConstantTimeCompare([]byte(code), []byte(c.Code)) == 1
+	view, refusal := s.confirmedView(ctx)
 	if refusal != nil {
 		return nil, refusal
 	}
 	switch {
-	case !tries:
-		return nil, refuse(ReasonTries, nil)
-	case !right || c.Void:
+	case !allowed:
+		return nil, refuse(ReasonTooManyAttempts, nil)
+	case !matches || c.Decoy:
 		return nil, refuse(ReasonCodeWrong, nil)
 	}
-	return s.openWithCode(ctx, view, c, visit)
+	return s.openSessionWithCode(ctx, view, c, browser)
 }
 
-// openWithCode opens the session of a challenge whose code was right. The kind of account may have changed since the challenge began;
+// openSessionWithCode opens the session of a challenge whose code was right. The kind of account may have changed since the challenge began;
 // its current kind decides which steps are required.
-func (s *Service) openWithCode(ctx context.Context, view *state.View, c *challenge, visit *Visit) (*SignedIn, *Refusal) {
+func (s *Service) openSessionWithCode(ctx context.Context, view *state.View, c *challenge, browser *Browser) (*SignedIn, *Refusal) {
 	o, ok := view.Organization(c.Organization)
 	if !ok {
 		return nil, refuse(ReasonNotAllowed, nil)
 	}
-	who, ok := signerOf(o, c.Email)
+	acct, ok := findLocalAccount(o, c.Email)
 	if !ok {
 		return nil, refuse(ReasonNotAllowed, nil)
 	}
-	by := opening{methods: methodsCode}
+	proof := authProof{methods: methodsCode}
 	switch {
-	case len(c.First.Recovery) == len(by.recovery):
-		by.recovery, by.methods = directory.Hash(c.First.Recovery), methodsRecovery
-	case len(c.First.Passkey) > 0:
-		if by.passkey, ok = passkeyOf(o, c); !ok {
+	case len(c.FirstFactor.Recovery) == len(proof.recovery):
+		proof.recovery, proof.methods = directory.Hash(c.FirstFactor.Recovery), methodsRecovery
+	case len(c.FirstFactor.Passkey) > 0:
+		if proof.passkey, ok = firstFactorPasskey(o, c); !ok {
 			return nil, refuse(ReasonPasskeyUnknown, nil)
 		}
-		by.signCount, by.methods = c.First.SignCount, methodsPasskeyAndCode
-	case who.kind != directory.AccountInvited:
+		proof.signCount, proof.methods = c.FirstFactor.SignCount, methodsPasskeyAndCode
+	case acct.kind != directory.AccountInvited:
 		return nil, refuse(ReasonNotAllowed, nil) // a code by mail alone is not enough
 	}
-	return s.open(ctx, &who, c, visit, by)
+	return s.openSession(ctx, &acct, c, browser, proof)
 }
 
-// passkeyOf finds the passkey of a challenge's first step, as long as it is there.
-func passkeyOf(o *state.Organization, c *challenge) (id string, ok bool) {
+// firstFactorPasskey finds the passkey of a challenge's first step, as long as it is there.
+func firstFactorPasskey(o *state.Organization, c *challenge) (id string, ok bool) {
 	credentials, ok := o.Credentials(c.Email)
 	if !ok {
 		return "", false
 	}
 	for _, p := range credentials.Passkeys {
-		if hash := seal.HashToken(p.ID); string(hash[:]) == string(c.First.Passkey) {
+		if hash := seal.HashToken(p.ID); string(hash[:]) == string(c.FirstFactor.Passkey) {
 			return p.ID, true
 		}
 	}

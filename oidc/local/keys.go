@@ -10,154 +10,154 @@ import (
 	"domicile/internal/ui"
 )
 
-// freshness is the maximum age of a sign-in for changing passkeys and codes.
-const freshness = 15 * time.Minute
+// maxSignInAge is the maximum age of a sign-in for changing passkeys and codes.
+const maxSignInAge = 15 * time.Minute
 
-// Person is a signed-in person. The records are shared and immutable.
-type Person struct {
+// Caller is a signed-in person. The records are shared and immutable.
+type Caller struct {
 	User         *directory.User
 	Organization *directory.Organization
 	Session      *directory.Session
 	Language     *ui.Language // as of Visit
 }
 
-// Keys are a person's passkeys and recovery codes.
-type Keys struct {
-	Prompt   Prompt // for a new passkey; empty without Passkeys, and if the sign-in is not fresh
-	Email    string
-	Passkeys []directory.Passkey
-	Root     bool // it is the root user, whose address can be changed
-	Codes    bool // the person can have recovery codes
-	Recovery int  // recovery codes that are left
-	Fresh    bool // the sign-in is recent enough to change something
+// Credentials are a person's passkeys and recovery codes.
+type Credentials struct {
+	Prompt         Prompt // for a new passkey; empty without Passkeys, and if the sign-in is not fresh
+	Email          string
+	Passkeys       []directory.Passkey
+	Root           bool // it is the root user, whose address can be changed
+	CanHaveCodes   bool // the person can have recovery codes
+	RemainingCodes int  // recovery codes that are left
+	Fresh          bool // the sign-in is recent enough to change something
 }
 
-// Keys lists a person's passkeys and recovery codes. The error is a *Refusal, of ClassNotYours for a session from an identity provider
+// ListCredentials lists a person's passkeys and recovery codes. The error is a *Refusal, of ClassNotLocal for a session from an identity provider
 // or a break-glass session.
-func (s *Service) Keys(ctx context.Context, p Person) (Keys, error) {
-	keys, refusal := s.keys(ctx, p)
-	return keys, s.logged(ctx, "keys", refusal)
+func (s *Service) ListCredentials(ctx context.Context, p Caller) (Credentials, error) {
+	list, refusal := s.listCredentials(ctx, p)
+	return list, s.logRefusal(ctx, "keys", refusal)
 }
 
-func (s *Service) keys(ctx context.Context, p Person) (Keys, *Refusal) {
-	own, refusal := s.own(ctx, p)
+func (s *Service) listCredentials(ctx context.Context, p Caller) (Credentials, *Refusal) {
+	owner, refusal := s.callerAccount(ctx, p)
 	if refusal != nil {
-		return Keys{}, refusal
+		return Credentials{}, refusal
 	}
-	keys := Keys{
-		Email: own.who.email, Root: own.who.kind == directory.AccountRoot, Codes: own.who.takesRecovery(), Fresh: s.fresh(p.Session),
+	list := Credentials{
+		Email: owner.account.email, Root: owner.account.kind == directory.AccountRoot, CanHaveCodes: owner.account.usesRecoveryCodes(), Fresh: s.isFresh(p.Session),
 	}
-	if held, ok := own.organization.Credentials(own.who.email); ok {
-		keys.Passkeys, keys.Recovery = held.Passkeys, len(held.Recovery)
+	if creds, ok := owner.organization.Credentials(owner.account.email); ok {
+		list.Passkeys, list.RemainingCodes = creds.Passkeys, len(creds.Recovery)
 	}
-	if keys.Fresh && len(keys.Passkeys) < directory.MaxPasskeys {
-		keys.Prompt, refusal = s.askNewPasskey(own.organization, &own.who)
+	if list.Fresh && len(list.Passkeys) < directory.MaxPasskeys {
+		list.Prompt, refusal = s.beginRegistration(owner.organization, &owner.account)
 	}
-	return keys, refusal
+	return list, refusal
 }
 
-// AddKey adds a passkey. The error is a *Refusal.
-func (s *Service) AddKey(ctx context.Context, p Person, visit Visit, answer NewPasskey) (Enrolled, error) {
-	made, refusal := s.addKey(ctx, p, &visit, answer)
-	return made, s.logged(ctx, "add passkey", refusal)
+// AddPasskey adds a passkey. The error is a *Refusal.
+func (s *Service) AddPasskey(ctx context.Context, p Caller, browser Browser, reg Registration) (EnrollResult, error) {
+	result, refusal := s.addPasskey(ctx, p, &browser, reg)
+	return result, s.logRefusal(ctx, "add passkey", refusal)
 }
 
-func (s *Service) addKey(ctx context.Context, p Person, visit *Visit, answer NewPasskey) (Enrolled, *Refusal) {
-	own, refusal := s.ownFresh(ctx, p)
+func (s *Service) addPasskey(ctx context.Context, p Caller, browser *Browser, reg Registration) (EnrollResult, *Refusal) {
+	owner, refusal := s.freshCallerAccount(ctx, p)
 	if refusal != nil {
-		return Enrolled{}, refusal
+		return EnrollResult{}, refusal
 	}
-	put, refusal := s.newPasskey(visit, own.organization, &own.who, answer)
+	put, refusal := s.finishRegistration(browser, owner.organization, &owner.account, reg)
 	if refusal != nil {
-		return Enrolled{}, refusal
+		return EnrollResult{}, refusal
 	}
-	if _, err := s.propose(ctx, own.who.organization.ID, own.who.actor(p.Session.ID), put); err != nil {
-		return Enrolled{}, refuse(ledgerReason(err), err)
+	if _, err := s.propose(ctx, owner.account.organization.ID, owner.account.actor(p.Session.ID), put); err != nil {
+		return EnrollResult{}, refuse(ledgerReason(err), err)
 	}
-	return Enrolled{Email: own.who.email, Passkey: put.Name, Drop: s.cookieName(purposeEnrol)}, nil
+	return EnrollResult{Email: owner.account.email, Passkey: put.Name, ClearCookie: s.cookieName(purposeRegister)}, nil
 }
 
-// RemoveKey removes a passkey by its raw id; one that is not there is a no-op. The error is a *Refusal.
-func (s *Service) RemoveKey(ctx context.Context, p Person, id string) error {
-	return s.logged(ctx, "remove passkey", s.removeKey(ctx, p, id))
+// RemovePasskey removes a passkey by its raw id; one that is not there is a no-op. The error is a *Refusal.
+func (s *Service) RemovePasskey(ctx context.Context, p Caller, id string) error {
+	return s.logRefusal(ctx, "remove passkey", s.removePasskey(ctx, p, id))
 }
 
-func (s *Service) removeKey(ctx context.Context, p Person, id string) *Refusal {
-	own, refusal := s.ownFresh(ctx, p)
+func (s *Service) removePasskey(ctx context.Context, p Caller, id string) *Refusal {
+	owner, refusal := s.freshCallerAccount(ctx, p)
 	if refusal != nil {
 		return refusal
 	}
-	_, err := s.propose(ctx, own.who.organization.ID, own.who.actor(p.Session.ID), &command.DeletePasskey{Email: own.who.email, ID: id})
+	_, err := s.propose(ctx, owner.account.organization.ID, owner.account.actor(p.Session.ID), &command.DeletePasskey{Email: owner.account.email, ID: id})
 	if err != nil && directory.KindOf(err) != directory.KindNotFound {
 		return refuse(ledgerReason(err), err)
 	}
 	return nil
 }
 
-// RenewCodes replaces the recovery codes and returns the new ones, to be shown once. The error is a *Refusal.
-func (s *Service) RenewCodes(ctx context.Context, p Person) (Enrolled, error) {
-	made, refusal := s.renewOwn(ctx, p)
-	return made, s.logged(ctx, "renew codes", refusal)
+// RegenerateRecoveryCodes replaces the recovery codes and returns the new ones, to be shown once. The error is a *Refusal.
+func (s *Service) RegenerateRecoveryCodes(ctx context.Context, p Caller) (EnrollResult, error) {
+	result, refusal := s.regenerateRecoveryCodes(ctx, p)
+	return result, s.logRefusal(ctx, "renew codes", refusal)
 }
 
-func (s *Service) renewOwn(ctx context.Context, p Person) (Enrolled, *Refusal) {
-	own, refusal := s.ownFresh(ctx, p)
+func (s *Service) regenerateRecoveryCodes(ctx context.Context, p Caller) (EnrollResult, *Refusal) {
+	owner, refusal := s.freshCallerAccount(ctx, p)
 	if refusal != nil {
-		return Enrolled{}, refusal
+		return EnrollResult{}, refusal
 	}
-	if !own.who.takesRecovery() {
-		return Enrolled{}, refuse(ReasonNotYours, nil)
+	if !owner.account.usesRecoveryCodes() {
+		return EnrollResult{}, refuse(ReasonNotLocal, nil)
 	}
-	made, err := s.renewCodes(ctx, own.who.actor(p.Session.ID), own.who.organization.ID, &command.PutRecovery{
-		Email: own.who.email, Handle: handleOf(own.organization, own.who.email),
+	result, err := s.replaceRecoveryCodes(ctx, owner.account.actor(p.Session.ID), owner.account.organization.ID, &command.PutRecovery{
+		Email: owner.account.email, Handle: userHandle(owner.organization, owner.account.email),
 	})
 	if err != nil {
-		return Enrolled{}, refuse(ledgerReason(err), err)
+		return EnrollResult{}, refuse(ledgerReason(err), err)
 	}
-	return made, nil
+	return result, nil
 }
 
-// owner is a person and their place in the ledger.
-type owner struct {
+// credentialOwner is a person and their place in the ledger.
+type credentialOwner struct {
 	organization *state.Organization
-	who          signer
+	account      account
 }
 
-// own finds the address whose credentials a person may manage.
-func (s *Service) own(ctx context.Context, p Person) (owner, *Refusal) {
-	email := addressOf(p)
+// callerAccount finds the address whose credentials a person may manage.
+func (s *Service) callerAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
+	email := localSignInEmail(p)
 	if email == "" {
-		return owner{}, refuse(ReasonNotYours, nil)
+		return credentialOwner{}, refuse(ReasonNotLocal, nil)
 	}
-	view, refusal := s.confirmed(ctx)
+	view, refusal := s.confirmedView(ctx)
 	if refusal != nil {
-		return owner{}, refusal
+		return credentialOwner{}, refusal
 	}
 	o, ok := view.Organization(p.Organization.ID)
 	if !ok {
-		return owner{}, refuse(ReasonNotYours, nil)
+		return credentialOwner{}, refuse(ReasonNotLocal, nil)
 	}
-	who, ok := signerOf(o, email)
-	if !ok || who.user != p.User.ID || who.kind == directory.AccountBreakGlass {
-		return owner{}, refuse(ReasonNotYours, nil) // the address is another person's now
+	acct, ok := findLocalAccount(o, email)
+	if !ok || acct.user != p.User.ID || acct.kind == directory.AccountBreakGlass {
+		return credentialOwner{}, refuse(ReasonNotLocal, nil) // the address is another person's now
 	}
-	return owner{o, who}, nil
+	return credentialOwner{o, acct}, nil
 }
 
-func (s *Service) ownFresh(ctx context.Context, p Person) (owner, *Refusal) {
-	if !s.fresh(p.Session) {
-		return owner{}, refuse(ReasonNotFresh, nil)
+func (s *Service) freshCallerAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
+	if !s.isFresh(p.Session) {
+		return credentialOwner{}, refuse(ReasonNotFresh, nil)
 	}
-	return s.own(ctx, p)
+	return s.callerAccount(ctx, p)
 }
 
-func (s *Service) fresh(session *directory.Session) bool {
-	return s.now() < session.Created+directory.Time(freshness.Microseconds())
+func (s *Service) isFresh(session *directory.Session) bool {
+	return s.now() < session.Created+directory.Time(maxSignInAge.Microseconds())
 }
 
-// addressOf returns the address that a person signed in here with; empty if they did not. A break-glass session acts for the
+// localSignInEmail returns the address that a person signed in here with; empty if they did not. A break-glass session acts for the
 // root user, but does not manage the root user's credentials.
-func addressOf(p Person) string {
+func localSignInEmail(p Caller) string {
 	if p.Session.Kind != directory.SessionLocal {
 		return ""
 	}

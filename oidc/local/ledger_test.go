@@ -23,11 +23,11 @@ const (
 	acme   directory.OrganizationID = "acme"
 	globex directory.OrganizationID = "globex"
 
-	rootAddress  = "root@acme.example"
-	spareAddress = "spare@acme.example"   // break-glass
-	guestAddress = "guest@contractor.org" // invited, of a foreign domain
-	staffAddress = "staff@acme.example"   // invited, of an own domain
-	origin       = "https://eu.example.com"
+	rootAddress       = "root@acme.example"
+	breakGlassAddress = "spare@acme.example"   // break-glass
+	guestAddress      = "guest@contractor.org" // invited, of a foreign domain
+	staffAddress      = "staff@acme.example"   // invited, of an own domain
+	origin            = "https://eu.example.com"
 )
 
 func testIdentity() state.Identity { return state.Identity{Region: "eu", Cluster: "cluster-1"} }
@@ -39,34 +39,34 @@ type harness struct {
 	*fsmtest.Ledger
 	ring *seal.Keyring
 
-	mu      sync.Mutex
-	letters []mail.Letter
+	mu     sync.Mutex
+	emails []mail.Message
 }
 
 func newHarness(t *testing.T) *harness {
 	t.Helper()
 	h := &harness{T: t, Ledger: fsmtest.New(t, testIdentity(), command.MaxLevel), ring: seal.GenerateKeyring()}
 	h.Stop(time.Now())
-	h.Must(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+	h.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, RootEmail: rootAddress, Profile: directory.ProfileInterop,
-		BreakGlass: []string{spareAddress},
+		BreakGlass: []string{breakGlassAddress},
 	}})
-	h.Must(globex, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+	h.MustApply(globex, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "globex", Name: "Globex", Domains: []string{"globex.example"}, RootEmail: "root@globex.example", Profile: directory.ProfileInterop,
 	}})
 	h.invite(acme, guestAddress)
 	h.invite(acme, staffAddress)
-	h.Service = h.service("eu", "https://EU.example.com/login")
+	h.Service = h.newService("eu", "https://EU.example.com/login")
 	return h
 }
 
-// service makes a service of a region over the same ledger and keys.
-func (h *harness) service(region, page string) *Service {
+// newService makes a service of a region over the same ledger and keys.
+func (h *harness) newService(region, loginURL string) *Service {
 	h.Helper()
 	s, err := New(Deps{
 		Proposer: h, Viewer: h, Keyring: h.ring, Identity: state.Identity{Region: region, Cluster: "cluster-1"},
-		Region:        directory.Region{ID: region, Name: "European Union", LoginURL: page},
-		SessionPrefix: "dom_eu_session_", Mail: h.deliver, Now: h.Now,
+		Region:        directory.Region{ID: region, Name: "European Union", LoginURL: loginURL},
+		SessionPrefix: "dom_eu_session_", Mail: h.captureEmail, Now: h.Now,
 	})
 	if err != nil {
 		h.Fatal(err)
@@ -74,48 +74,48 @@ func (h *harness) service(region, page string) *Service {
 	return s
 }
 
-func (h *harness) deliver(_ context.Context, letter mail.Letter) error {
+func (h *harness) captureEmail(_ context.Context, msg mail.Message) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.letters = append(h.letters, letter)
+	h.emails = append(h.emails, msg)
 	return nil
 }
 
-// mail returns the letters since the last call.
-func (h *harness) mail() []mail.Letter {
+// takeEmails returns the letters since the last call.
+func (h *harness) takeEmails() []mail.Message {
 	h.Wait(h.Context())
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	letters := h.letters
-	h.letters = nil
-	return letters
+	emails := h.emails
+	h.emails = nil
+	return emails
 }
 
-var mailedCode = regexp.MustCompile(`(?m)^ +(\d{4} \d{4})$`)
+var emailCodePattern = regexp.MustCompile(`(?m)^ +(\d{4} \d{4})$`)
 
-// mailed returns the code of the only letter, which went to this address.
-func (h *harness) mailed(to string) string {
+// takeCode returns the code of the only letter, which went to this address.
+func (h *harness) takeCode(to string) string {
 	h.Helper()
-	letters := h.mail()
-	if len(letters) != 1 || letters[0].To != to {
-		h.Fatalf("letters %v, want one to %s", letters, to)
+	emails := h.takeEmails()
+	if len(emails) != 1 || emails[0].To != to {
+		h.Fatalf("letters %v, want one to %s", emails, to)
 	}
-	found := mailedCode.FindStringSubmatch(letters[0].String())
+	found := emailCodePattern.FindStringSubmatch(emails[0].String())
 	if found == nil {
-		h.Fatalf("no code in\n%s", letters[0].String())
+		h.Fatalf("no code in\n%s", emails[0].String())
 	}
 	return found[1]
 }
 
 func (h *harness) invite(org directory.OrganizationID, email string) {
 	h.Helper()
-	h.Must(org, &command.CreateUser{ID: directory.ResourceID(email), Source: directory.SourceInvited, UserFields: command.UserFields{
+	h.MustApply(org, &command.CreateUser{ID: directory.ResourceID(email), Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: email, UserNameKey: directory.Fold(email), DisplayName: email, Emails: []string{email}, Attributes: "{}",
 	}})
 }
 
-// change updates acme.
-func (h *harness) change(edit func(*command.OrganizationFields)) {
+// updateAcme updates acme.
+func (h *harness) updateAcme(edit func(*command.OrganizationFields)) {
 	h.Helper()
 	o, _ := h.FSM.View().Organization(acme)
 	org := o.Record()
@@ -124,60 +124,60 @@ func (h *harness) change(edit func(*command.OrganizationFields)) {
 		BreakGlass: org.BreakGlass, SignIn: org.SignIn,
 	}
 	edit(&fields)
-	h.Must(acme, &command.UpdateOrganization{ExpectVersion: org.Version, OrganizationFields: fields})
+	h.MustApply(acme, &command.UpdateOrganization{ExpectVersion: org.Version, OrganizationFields: fields})
 }
 
-func (h *harness) connect() {
+func (h *harness) addConnection() {
 	h.Helper()
-	h.Must(acme, &command.PutConnection{
+	h.MustApply(acme, &command.PutConnection{
 		ID: "connection", Issuer: "https://idp.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}, Enabled: true,
 	})
 }
 
-func (h *harness) mailSetup(ctx context.Context, org directory.OrganizationID, address, actor string) error {
-	_, err := h.MailSetup(ctx, api.At{Caller: api.Caller{Actor: actor}, Organization: string(org)}, api.SetupMail{Email: address})
+func (h *harness) sendEnrollmentEmail(ctx context.Context, org directory.OrganizationID, address, actor string) error {
+	_, err := h.MailSetup(ctx, api.Call{Caller: api.Caller{Actor: actor}, Organization: string(org)}, api.SetupMail{Email: address})
 	return err
 }
 
-// link mails a set-up link and returns its token.
-func (h *harness) link(address string) string {
+// enrollmentToken mails a set-up link and returns its token.
+func (h *harness) enrollmentToken(address string) string {
 	h.Helper()
-	if err := h.mailSetup(h.Context(), acme, address, "operator"); err != nil {
+	if err := h.sendEnrollmentEmail(h.Context(), acme, address, "operator"); err != nil {
 		h.Fatal(err)
 	}
-	letters := h.mail()
-	if len(letters) != 1 || letters[0].To != address {
-		h.Fatalf("letters %v", letters)
+	emails := h.takeEmails()
+	if len(emails) != 1 || emails[0].To != address {
+		h.Fatalf("letters %v", emails)
 	}
-	_, token, ok := strings.Cut(letters[0].String(), origin+SetupPath)
+	_, token, ok := strings.Cut(emails[0].String(), origin+EnrollmentPath)
 	if !ok {
-		h.Fatalf("no link in\n%s", letters[0].String())
+		h.Fatalf("no link in\n%s", emails[0].String())
 	}
 	token, _, _ = strings.Cut(token, "\n")
 	return token
 }
 
-func newKey() *localtest.Authenticator {
+func newAuthenticator() *localtest.Authenticator {
 	return &localtest.Authenticator{Origin: origin, Domain: "eu.example.com"}
 }
 
-// enrol sets up an address by a mailed link.
-func (h *harness) enrol(address string, key *localtest.Authenticator) Enrolled {
+// enroll sets up an address by a mailed link.
+func (h *harness) enroll(address string, key *localtest.Authenticator) EnrollResult {
 	h.Helper()
-	token := h.link(address)
-	page, err := h.Setup(h.Context(), token)
+	token := h.enrollmentToken(address)
+	page, err := h.BeginEnrollment(h.Context(), token)
 	if err != nil {
 		h.Fatal(err)
 	}
-	made, err := h.SetupPasskey(h.Context(), token, visit(page.Prompt.Cookie), NewPasskey{Response: h.create(key, page.Prompt)})
+	result, err := h.EnrollPasskey(h.Context(), token, newBrowser(page.Prompt.Cookie), Registration{Response: h.createPasskey(key, page.Prompt)})
 	if err != nil {
 		h.Fatal(err)
 	}
-	return made
+	return result
 }
 
-func (h *harness) create(key *localtest.Authenticator, prompt Prompt) []byte {
+func (h *harness) createPasskey(key *localtest.Authenticator, prompt Prompt) []byte {
 	h.Helper()
 	response, err := key.Create(prompt.Options)
 	if err != nil {
@@ -186,10 +186,10 @@ func (h *harness) create(key *localtest.Authenticator, prompt Prompt) []byte {
 	return response
 }
 
-// ask begins a sign-in with a passkey and signs its challenge.
-func (h *harness) ask(key *localtest.Authenticator) (Visit, []byte) {
+// signChallenge begins a sign-in with a passkey and signs its challenge.
+func (h *harness) signChallenge(key *localtest.Authenticator) (Browser, []byte) {
 	h.Helper()
-	prompt, err := h.AskPasskey(h.Context())
+	prompt, err := h.BeginPasskeySignIn(h.Context())
 	if err != nil {
 		h.Fatal(err)
 	}
@@ -197,29 +197,29 @@ func (h *harness) ask(key *localtest.Authenticator) (Visit, []byte) {
 	if err != nil {
 		h.Fatal(err)
 	}
-	return visit(prompt.Cookie), response
+	return newBrowser(prompt.Cookie), response
 }
 
-func visit(cookies ...Cookie) Visit {
-	v := Visit{Agent: "Firefox on Linux", Address: "192.0.2.1"}
+func newBrowser(cookies ...Cookie) Browser {
+	b := Browser{Agent: "Firefox on Linux", Address: "192.0.2.1"}
 	for _, c := range cookies {
-		v.Cookies = append(v.Cookies, &http.Cookie{Name: c.Name, Value: c.Value})
+		b.Cookies = append(b.Cookies, &http.Cookie{Name: c.Name, Value: c.Value})
 	}
-	return v
+	return b
 }
 
 // session returns what a sign-in opened.
-func (h *harness) session(done *SignedIn) *directory.Session {
+func (h *harness) session(result *SignedIn) *directory.Session {
 	h.Helper()
-	session, ok := h.FSM.View().Session(seal.HashToken(done.Token.Reveal()))
+	session, ok := h.FSM.View().Session(seal.HashToken(result.Token.Reveal()))
 	if !ok {
 		h.Fatal("no session")
 	}
 	return session
 }
 
-// refused checks the reason of an error.
-func (h *harness) refused(err error, want Reason) {
+// wantRefusal checks the reason of an error.
+func (h *harness) wantRefusal(err error, want Reason) {
 	h.Helper()
 	refusal, ok := err.(*Refusal)
 	if !ok || refusal.Reason != want {

@@ -11,133 +11,135 @@ import (
 	"domicile/mail"
 )
 
-// codeLetter is the mail with the code of a challenge.
-func (s *Service) codeLetter(who *signer, c *challenge, l *ui.Language) mail.Letter {
-	name, code := who.organization.Name, c.spaced()
+// signInCodeEmail is the mail with the code of a challenge.
+func (s *Service) signInCodeEmail(acct *account, c *challenge, l *ui.Language) mail.Message {
+	name, code := acct.organization.Name, c.formatCode()
 	why := l.Text("You received this mail because somebody requested a code for your address. If this wasn’t you, ignore this mail: nobody can sign in without the code.")
-	if who.kind != directory.AccountInvited {
+	if acct.kind != directory.AccountInvited {
 		why = l.Text("You received this mail because somebody started to sign in with your passkey or recovery code. If this wasn’t you, tell an owner of %s at once.", name)
 	}
-	return mail.Letter{
-		ID: "signin-code." + seal.NewID(), To: who.email, Organization: who.organization.ID, Language: l, Name: who.name,
+	return mail.Message{
+		ID: "signin-code." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
 		Subject: l.Text("%s is your code for %s", code, name),
 		Text:    []string{l.Text("Enter this code to sign in to %s:", name)},
 		Code:    code,
-		After:   []string{validity(l), l.Text("We will never ask you for this code.")},
+		After:   []string{codeValidityText(l), l.Text("We will never ask you for this code.")},
 		Why:     why,
 	}
 }
 
-func validity(l *ui.Language) string {
+func codeValidityText(l *ui.Language) string {
 	return l.Text("It is valid once, for %d minutes, in the browser where you requested it.", int(challengeLifetime.Minutes()))
 }
 
-// spaced is the code as people read it.
-func (c *challenge) spaced() string { return c.Code[:mailedDigits/2] + " " + c.Code[mailedDigits/2:] }
+// formatCode is the code as people read it.
+func (c *challenge) formatCode() string {
+	return c.Code[:emailCodeDigits/2] + " " + c.Code[emailCodeDigits/2:]
+}
 
-// addressLetter is the mail with the code that confirms an address for the root user.
-func (s *Service) addressLetter(org *directory.Organization, c *challenge, l *ui.Language) mail.Letter {
-	return mail.Letter{
+// confirmAddressEmail is the mail with the code that confirms an address for the root user.
+func (s *Service) confirmAddressEmail(org *directory.Organization, c *challenge, l *ui.Language) mail.Message {
+	return mail.Message{
 		ID: "root-address." + seal.NewID(), To: c.Email, Organization: org.ID, Language: l,
-		Subject: l.Text("%s is your code to confirm your address for %s", c.spaced(), org.Name),
+		Subject: l.Text("%s is your code to confirm your address for %s", c.formatCode(), org.Name),
 		Text:    []string{l.Text("Enter this code to use this address for the root account of %s:", org.Name)},
-		Code:    c.spaced(),
-		After:   []string{validity(l)},
+		Code:    c.formatCode(),
+		After:   []string{codeValidityText(l)},
 		Why:     l.Text("You received this mail because somebody entered your address. If you don’t know about this, ignore this mail: nothing changes without the code."),
 	}
 }
 
-// movedLetter tells the root user's previous address about the change.
-func (s *Service) movedLetter(org *directory.Organization, move directory.RootMove, link string) mail.Letter {
+// addressChangedEmail tells the root user's previous address about the change.
+func (s *Service) addressChangedEmail(org *directory.Organization, move directory.RootEmailChange, link string) mail.Message {
 	l := s.deps.Language
-	return mail.Letter{
+	return mail.Message{
 		ID: fmt.Sprintf("root-moved.%s.%d", org.ID, move.Seq), To: move.From, Organization: org.ID, Language: l,
 		Subject: l.Text("The address of the root account of %s was changed", org.Name),
 		Text: []string{
 			l.Text("Somebody who was signed in to the root account of %s changed its address: %s", org.Name, org.RootEmail),
 			l.Text("If you know about this change, you don’t need to do anything. Otherwise, undo it within a week."),
 		},
-		Facts:  []mail.Fact{{Title: l.Text("Since"), Text: l.Minute(move.At.UTC())}},
+		Facts:  []mail.Fact{{Title: l.Text("Since"), Text: l.FormatTime(move.At.UTC())}},
 		Button: mail.Button{Title: l.Text("It wasn’t me: undo the change"), URL: link},
 		After:  []string{l.Text("The account then has your address again. All of its sessions, passkeys and recovery codes are deleted, and the operator of the service or another owner sends you a new link to set it up.")},
 		Why:    l.Text("You received this mail because your address was the previous address of this account."),
 	}
 }
 
-// setupLetter is the mail with the link to the set-up page. An open invitation says who invites to what.
-func (s *Service) setupLetter(who *signer, link string) mail.Letter {
-	l, name := s.deps.Language, who.organization.Name
-	letter := mail.Letter{
-		ID: "signin-setup." + seal.NewID(), To: who.email, Organization: who.organization.ID, Language: l, Name: who.name,
+// enrollmentEmail is the mail with the link to the set-up page. An open invitation says who invites to what.
+func (s *Service) enrollmentEmail(acct *account, link string) mail.Message {
+	l, name := s.deps.Language, acct.organization.Name
+	msg := mail.Message{
+		ID: "signin-setup." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
 		Subject: l.Text("Set up your sign-in to %s", name),
 		Button:  mail.Button{Title: l.Text("Set up your sign-in"), URL: link},
 		After:   []string{l.Text("This link is only for you. It works once, within 24 hours.")},
 		Why:     l.Text("You received this mail because an owner of %s, or the operator of the service, entered your address. If you did not expect it, ask them before you continue.", name),
 	}
 	switch {
-	case who.kind == directory.AccountRoot:
-		letter.Text = []string{l.Text("This is the address of the root account of %s. The root account signs in with a passkey, not through the identity provider.", name)}
-		letter.After = append(letter.After, l.Text("Save this web address in case you lose the passkey: %s", s.origin+EmergencyPath+who.brandQuery()))
-	case who.kind == directory.AccountBreakGlass:
-		letter.Text = []string{l.Text("With this address you can repair single sign-on for %s if its identity provider fails. Set up a passkey for that now.", name)}
-		letter.After = append(letter.After, l.Text("Save the web address where you sign in then: %s", s.origin+EmergencyPath+who.brandQuery()))
-	case who.invitation != nil:
-		who.invite(&letter)
-		letter.Button.Title = l.Text("Accept the invitation")
-		letter.After = append(letter.After, l.Text("To sign in later, go to %s", s.origin+InvitedPath+who.brandQuery()))
+	case acct.kind == directory.AccountRoot:
+		msg.Text = []string{l.Text("This is the address of the root account of %s. The root account signs in with a passkey, not through the identity provider.", name)}
+		msg.After = append(msg.After, l.Text("Save this web address in case you lose the passkey: %s", s.origin+EmergencyPath+acct.brandQuery()))
+	case acct.kind == directory.AccountBreakGlass:
+		msg.Text = []string{l.Text("With this address you can repair single sign-on for %s if its identity provider fails. Set up a passkey for that now.", name)}
+		msg.After = append(msg.After, l.Text("Save the web address where you sign in then: %s", s.origin+EmergencyPath+acct.brandQuery()))
+	case acct.invitation != nil:
+		acct.addInvitation(&msg)
+		msg.Button.Title = l.Text("Accept the invitation")
+		msg.After = append(msg.After, l.Text("To sign in later, go to %s", s.origin+InvitedPath+acct.brandQuery()))
 	default:
-		letter.Text = []string{l.Text("Choose how you sign in to %s: with a passkey, or with a code by mail.", name)}
+		msg.Text = []string{l.Text("Choose how you sign in to %s: with a passkey, or with a code by mail.", name)}
 	}
-	return letter
+	return msg
 }
 
 // brandQuery makes a sign-in page show the organization's brand; empty if it has none.
-func (w *signer) brandQuery() string {
-	if w.in.Brand().Version == 0 {
+func (a *account) brandQuery() string {
+	if a.orgState.Brand().Version == 0 {
 		return ""
 	}
-	return "?organization=" + w.organization.Slug
+	return "?organization=" + a.organization.Slug
 }
 
-// joinLetter is the invitation for a person who signs in with an existing account.
-func (s *Service) joinLetter(who *signer) mail.Letter {
+// ssoInvitationEmail is the invitation for a person who signs in with an existing account.
+func (s *Service) ssoInvitationEmail(acct *account) mail.Message {
 	l := s.deps.Language
-	letter := mail.Letter{
-		ID: "invitation." + seal.NewID(), To: who.email, Organization: who.organization.ID, Language: l, Name: who.name,
-		Button: mail.Button{Title: l.Text("Sign in with your work account"), URL: s.deps.Region.LoginURL + "/" + who.organization.Slug},
+	msg := mail.Message{
+		ID: "invitation." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
+		Button: mail.Button{Title: l.Text("Sign in with your work account"), URL: s.deps.Region.LoginURL + "/" + acct.organization.Slug},
 	}
-	who.invite(&letter)
-	return letter
+	acct.addInvitation(&msg)
+	return msg
 }
 
-// invite turns a letter into an invitation.
-func (w *signer) invite(letter *mail.Letter) {
-	l, name := letter.Language, w.organization.Name
-	letter.Subject, letter.Text = l.Text("You are invited to %s", name), []string{l.Text("You are invited to join %s.", name)}
-	if by, ok := w.in.Acted(w.invitation.Actor); ok {
-		address := by.Email()
-		called := cmp.Or(by.OwnName(), w.in.NameAt(address), address, by.UserName)
-		letter.Subject = l.Text("%s invites you to %s", called, name)
-		letter.Text = []string{l.Text("%s invites you to join %s.", called, name)}
-		if address != "" && address != called {
-			letter.Text = []string{l.Text("%s (%s) invites you to join %s.", called, address, name)}
+// addInvitation turns a letter into an invitation.
+func (a *account) addInvitation(msg *mail.Message) {
+	l, name := msg.Language, a.organization.Name
+	msg.Subject, msg.Text = l.Text("You are invited to %s", name), []string{l.Text("You are invited to join %s.", name)}
+	if inviter, ok := a.orgState.UserByActor(a.invitation.Actor); ok {
+		address := inviter.Email()
+		inviterName := cmp.Or(inviter.PersonalName(), a.orgState.NameByEmail(address), address, inviter.UserName)
+		msg.Subject = l.Text("%s invites you to %s", inviterName, name)
+		msg.Text = []string{l.Text("%s invites you to join %s.", inviterName, name)}
+		if address != "" && address != inviterName {
+			msg.Text = []string{l.Text("%s (%s) invites you to join %s.", inviterName, address, name)}
 		}
 	}
-	letter.Facts = w.given(l)
-	letter.Why = l.Text("You received this mail because somebody at %s entered your address. If you don’t know them, ignore this mail.", name)
+	msg.Facts = a.invitationFacts(l)
+	msg.Why = l.Text("You received this mail because somebody at %s entered your address. If you don’t know them, ignore this mail.", name)
 }
 
 // maxTeams bounds the teams that an invitation names.
 const maxTeams = 10
 
-// given lists the teams and roles that the invitation is for.
-func (w *signer) given(l *ui.Language) []mail.Fact {
+// invitationFacts lists the teams and roles that the invitation is for.
+func (a *account) invitationFacts(l *ui.Language) []mail.Fact {
 	roles := map[directory.RoleID]string{
 		directory.RoleOwner: l.Text("Owner"), directory.RoleAdministrator: l.Text("Administrator"), directory.RoleMember: l.Text("Member"),
 	}
 	role, teams := directory.RoleMember, []string(nil)
-	user, _ := w.in.User(w.user)
-	for grant := range w.in.GrantsOf(user.Number) {
+	user, _ := a.orgState.User(a.user)
+	for grant := range a.orgState.GrantsOf(user.Number) {
 		switch {
 		case grant.Team == "" && grant.Role.Rank() > role.Rank():
 			role = grant.Role
@@ -145,17 +147,17 @@ func (w *signer) given(l *ui.Language) []mail.Fact {
 		case len(teams) == maxTeams:
 			teams = append(teams, "…")
 		case len(teams) < maxTeams && grant.Role == directory.RoleMember:
-			teams = append(teams, w.in.TeamName(grant.Team))
+			teams = append(teams, a.orgState.TeamName(grant.Team))
 		case len(teams) < maxTeams:
-			teams = append(teams, w.in.TeamName(grant.Team)+" ("+roles[grant.Role]+")")
+			teams = append(teams, a.orgState.TeamName(grant.Team)+" ("+roles[grant.Role]+")")
 		}
 	}
 	facts := []mail.Fact{{Title: l.Text("Role"), Text: roles[role]}}
 	if len(teams) > 0 {
 		facts = append(facts, mail.Fact{Title: l.Text("Teams"), Text: strings.Join(teams, ", ")})
 	}
-	if end := w.invitation.Expires; end != 0 {
-		facts = append(facts, mail.Fact{Title: l.Text("Valid until"), Text: l.Minute(end.UTC())})
+	if end := a.invitation.Expires; end != 0 {
+		facts = append(facts, mail.Fact{Title: l.Text("Valid until"), Text: l.FormatTime(end.UTC())})
 	}
 	return facts
 }

@@ -10,7 +10,7 @@ import (
 // Metrics measures the service. Labels come from fixed lists; nothing names a person or an organization.
 type Metrics struct {
 	signins *prometheus.CounterVec
-	mails   *prometheus.CounterVec
+	emails  *prometheus.CounterVec
 }
 
 // NewMetrics registers the service's metrics.
@@ -20,7 +20,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 			Name: "domicile_local_signins_total",
 			Help: "Steps of sign-ins without an identity provider, by outcome: ok, next (a code was asked for) or the reason of the refusal.",
 		}, []string{"outcome"}),
-		mails: prometheus.NewCounterVec(prometheus.CounterOpts{
+		emails: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_signin_mails_total",
 			Help: "Mails with codes and links to people who sign in without an identity provider, by outcome: sent, failed, dropped (no mail server, or too many on their way) or limited (too many to the address).",
 		}, []string{"outcome"}),
@@ -31,10 +31,10 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	for reason := range classes {
 		m.signins.WithLabelValues(string(reason))
 	}
-	for _, outcome := range []string{mailSent, mailFailed, mailDropped, mailLimited} {
-		m.mails.WithLabelValues(outcome)
+	for _, outcome := range []string{emailSent, emailFailed, emailDropped, emailLimited} {
+		m.emails.WithLabelValues(outcome)
 	}
-	reg.MustRegister(m.signins, m.mails)
+	reg.MustRegister(m.signins, m.emails)
 	return m
 }
 
@@ -42,23 +42,23 @@ const (
 	outcomeOK   = "ok"
 	outcomeNext = "next"
 
-	mailSent    = "sent"
-	mailFailed  = "failed"
-	mailDropped = "dropped"
-	mailLimited = "limited"
+	emailSent    = "sent"
+	emailFailed  = "failed"
+	emailDropped = "dropped"
+	emailLimited = "limited"
 )
 
-// judged counts and logs how a step of a sign-in ended, and returns the refusal as an error.
-func (s *Service) judged(ctx context.Context, step, outcome string, refusal *Refusal) error {
+// recordStep counts and logs how a step of a sign-in ended, and returns the refusal as an error.
+func (s *Service) recordStep(ctx context.Context, step, outcome string, refusal *Refusal) error {
 	if refusal != nil {
 		outcome = string(refusal.Reason)
 	}
 	s.deps.Metrics.signins.WithLabelValues(outcome).Inc()
-	return s.logged(ctx, step, refusal)
+	return s.logRefusal(ctx, step, refusal)
 }
 
-// logged logs a refusal and returns it as an error. Codes and ids only are logged.
-func (s *Service) logged(ctx context.Context, step string, refusal *Refusal) error {
+// logRefusal logs a refusal and returns it as an error. Codes and ids only are logged.
+func (s *Service) logRefusal(ctx context.Context, step string, refusal *Refusal) error {
 	if refusal == nil {
 		return nil
 	}

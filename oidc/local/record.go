@@ -10,12 +10,12 @@ import (
 // Reasons that appear only in logs: the page is the same as for a successful step.
 const (
 	ReasonRecoveryWrong Reason = "recovery_wrong"
-	ReasonMailLimited   Reason = "mail_limited" // the address has reached its limit of mails
+	ReasonEmailLimited  Reason = "mail_limited" // the address has reached its limit of mails
 )
 
-// recordTry adds a failed step to an organization's sign-in log, if the organization knows the address. Unknown addresses leave no
+// recordFailure adds a failed step to an organization's sign-in log, if the organization knows the address. Unknown addresses leave no
 // entry; the time differs only by adding a row in memory.
-func (s *Service) recordTry(ctx context.Context, organization directory.OrganizationID, email string, refusal *Refusal, visit *Visit) {
+func (s *Service) recordFailure(ctx context.Context, organization directory.OrganizationID, email string, refusal *Refusal, browser *Browser) {
 	if s.deps.Record == nil || refusal.Reason.Class() == ClassForm {
 		return
 	}
@@ -28,14 +28,14 @@ func (s *Service) recordTry(ctx context.Context, organization directory.Organiza
 		return
 	}
 	row := directory.SignIn{
-		Way: directory.WayLocal, Reason: string(refusal.Reason), Reference: refusal.Reference, Agent: visit.Agent, Address: visit.Address,
+		Method: directory.SignInLocal, Reason: string(refusal.Reason), Reference: refusal.Reference, Agent: browser.Agent, Address: browser.Address,
 	}
 	kind, user := o.AccountKind(email)
 	switch kind {
 	case directory.AccountNone:
 		return
 	case directory.AccountBreakGlass:
-		row.Way, row.Email = directory.WayBreakGlass, email
+		row.Method, row.Email = directory.SignInBreakGlass, email
 	case directory.AccountRoot:
 		row.Email = email
 	}

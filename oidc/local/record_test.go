@@ -9,14 +9,14 @@ import (
 	"domicile/fsm/directory"
 )
 
-// records lets the services note failed tries, and returns those since its last call.
-func (h *harness) records() func() []string {
+// captureFailures lets the services note failed tries, and returns those since its last call.
+func (h *harness) captureFailures() func() []string {
 	var rows []string
 	h.deps.Record = func(organization directory.OrganizationID, row directory.SignIn) {
-		text := fmt.Sprint(organization, " ", row.Way, " ", row.Reason)
-		for _, more := range []string{row.Email, string(row.User), row.Reference} {
-			if more != "" {
-				text += " " + more
+		text := fmt.Sprint(organization, " ", row.Method, " ", row.Reason)
+		for _, field := range []string{row.Email, string(row.User), row.Reference} {
+			if field != "" {
+				text += " " + field
 			}
 		}
 		if row.Email != "" && row.User != "" || row.Agent != "Firefox on Linux" || row.Address != "192.0.2.1" {
@@ -32,35 +32,35 @@ func (h *harness) records() func() []string {
 }
 
 // Failures of a known address are in its organization's sign-in log; outsiders leave no entry, whatever they type.
-func TestRecord(t *testing.T) {
-	h, key := newHarness(t), newKey()
-	codes := h.enrol(spareAddress, key).Recovery
-	records := h.records()
-	wants := func(what string, want ...string) {
+func TestSignInLog_recordsFailuresOfKnownAddresses(t *testing.T) {
+	h, key := newHarness(t), newAuthenticator()
+	codes := h.enroll(breakGlassAddress, key).Recovery
+	takeRows := h.captureFailures()
+	wantRows := func(name string, want ...string) {
 		t.Helper()
-		if got := records(); !slices.Equal(got, want) {
-			t.Errorf("%s: %q, want %q", what, got, want)
+		if got := takeRows(); !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
-	recover := func(email, code string) Cookie {
+	submitRecovery := func(email, code string) Cookie {
 		t.Helper()
-		cookie, err := h.CheckRecovery(t.Context(), RecoveryRequest{Email: email, Code: code, Visit: visit()})
+		cookie, err := h.CheckRecovery(t.Context(), RecoveryRequest{Email: email, Code: code, Browser: newBrowser()})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return cookie
 	}
-	mail := func(email, organization string) Cookie {
+	requestCode := func(email, organization string) Cookie {
 		t.Helper()
-		cookie, err := h.MailCode(t.Context(), MailRequest{Email: email, Organization: organization, Visit: visit()})
+		cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: email, Organization: organization, Browser: newBrowser()})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return cookie
 	}
-	typed := func(cookie Cookie, code string) string {
+	submitCode := func(cookie Cookie, code string) string {
 		t.Helper()
-		_, err := h.CheckCode(t.Context(), visit(cookie), code)
+		_, err := h.CheckCode(t.Context(), newBrowser(cookie), code)
 		refusal, ok := err.(*Refusal)
 		if !ok {
 			t.Fatalf("%v", err)
@@ -69,52 +69,52 @@ func TestRecord(t *testing.T) {
 	}
 	guess := strings.Repeat("A", 20)
 
-	void := recover(spareAddress, guess)
-	wants("wrong recovery code", "acme break_glass recovery_wrong "+spareAddress)
-	typed(void, "12345678")
-	wants("the code after it")
-	recover(rootAddress, guess)
-	wants("wrong recovery code of the root user", "acme local recovery_wrong "+rootAddress)
-	recover("outsider@acme.example", guess)
-	recover("outsider@nowhere.example", guess)
-	recover("spare@globex.example", codes[0].Reveal())
-	wants("outsiders' recovery codes")
-	right := recover(spareAddress, codes[0].Reveal())
-	wants("right recovery code")
-	_, reference, _ := strings.Cut(typed(right, "00000000"), " ")
-	wants("wrong code after it", "acme break_glass code_wrong "+spareAddress+" "+reference)
+	decoy := submitRecovery(breakGlassAddress, guess)
+	wantRows("wrong recovery code", "acme break_glass recovery_wrong "+breakGlassAddress)
+	submitCode(decoy, "12345678")
+	wantRows("the code after it")
+	submitRecovery(rootAddress, guess)
+	wantRows("wrong recovery code of the root user", "acme local recovery_wrong "+rootAddress)
+	submitRecovery("outsider@acme.example", guess)
+	submitRecovery("outsider@nowhere.example", guess)
+	submitRecovery("spare@globex.example", codes[0].Reveal())
+	wantRows("outsiders' recovery codes")
+	valid := submitRecovery(breakGlassAddress, codes[0].Reveal())
+	wantRows("right recovery code")
+	_, reference, _ := strings.Cut(submitCode(valid, "00000000"), " ")
+	wantRows("wrong code after it", "acme break_glass code_wrong "+breakGlassAddress+" "+reference)
 
-	cookie := mail(staffAddress, "")
-	c, _ := h.recall(purposeCode, new(visit(cookie)))
-	for i := range maxTries + 1 {
-		told := typed(cookie, wrong(c.Code, i))
-		reason, reference, _ := strings.Cut(told, " ")
-		wants("wrong code", "acme local "+reason+" "+staffAddress+" "+reference)
-		if (reason == string(ReasonTries)) != (i == maxTries) {
+	cookie := requestCode(staffAddress, "")
+	c, _ := h.openChallenge(purposeCode, new(newBrowser(cookie)))
+	for i := range maxAttempts + 1 {
+		outcome := submitCode(cookie, wrongCode(c.Code, i))
+		reason, reference, _ := strings.Cut(outcome, " ")
+		wantRows("wrong code", "acme local "+reason+" "+staffAddress+" "+reference)
+		if (reason == string(ReasonTooManyAttempts)) != (i == maxAttempts) {
 			t.Errorf("try %d: %s", i, reason)
 		}
 	}
-	typed(cookie, "123")
-	wants("no code at all")
-	_, reference, _ = strings.Cut(typed(mail(rootAddress, "acme"), "12345678"), " ")
-	wants("a code for the root user, who needs more", "acme local code_wrong "+rootAddress+" "+reference)
-	typed(mail("outsider@acme.example", ""), "12345678")
-	typed(mail(guestAddress, "globex"), "12345678")
-	wants("outsiders' codes")
-	for range maxMails {
-		mail(guestAddress, "acme")
+	submitCode(cookie, "123")
+	wantRows("no code at all")
+	_, reference, _ = strings.Cut(submitCode(requestCode(rootAddress, "acme"), "12345678"), " ")
+	wantRows("a code for the root user, who needs more", "acme local code_wrong "+rootAddress+" "+reference)
+	submitCode(requestCode("outsider@acme.example", ""), "12345678")
+	submitCode(requestCode(guestAddress, "globex"), "12345678")
+	wantRows("outsiders' codes")
+	for range maxEmailsPerNetwork {
+		requestCode(guestAddress, "acme")
 	}
-	wants("as many mails as there may be")
-	mail(guestAddress, "acme")
-	wants("one more", "acme local mail_limited "+guestAddress)
+	wantRows("as many mails as there may be")
+	requestCode(guestAddress, "acme")
+	wantRows("one more", "acme local mail_limited "+guestAddress)
 
-	_, response := h.ask(key)
-	other, _ := h.ask(key)
+	_, response := h.signChallenge(key)
+	other, _ := h.signChallenge(key)
 	_, err := h.CheckPasskey(t.Context(), other, response)
 	refusal, _ := err.(*Refusal)
-	wants("another browser's passkey", "acme break_glass "+string(refusal.Reason)+" "+spareAddress+" "+refusal.Reference)
+	wantRows("another browser's passkey", "acme break_glass "+string(refusal.Reason)+" "+breakGlassAddress+" "+refusal.Reference)
 
-	h.Cut(true)
-	typed(cookie, "12345678")
-	wants("cut off")
+	h.SetUnavailable(true)
+	submitCode(cookie, "12345678")
+	wantRows("cut off")
 }

@@ -22,11 +22,11 @@ func newRecoveryCodes() ([]seal.Secret, []directory.Hash) {
 	codes := make([]seal.Secret, directory.MaxRecoveryCodes)
 	hashes := make([]directory.Hash, len(codes))
 	for i := range codes {
-		code := strings.ToUpper(seal.RandomWord(recoveryBytes))[:recoveryChars]
+		code := strings.ToUpper(seal.RandomBase32(recoveryBytes))[:recoveryChars]
 		hashes[i] = recoveryHash(code)
 		var groups []string
-		for at := 0; at < recoveryChars; at += recoveryGroup {
-			groups = append(groups, code[at:at+recoveryGroup])
+		for start := 0; start < recoveryChars; start += recoveryGroup {
+			groups = append(groups, code[start:start+recoveryGroup])
 		}
 		codes[i] = seal.NewSecret(strings.Join(groups, "-"))
 	}
@@ -35,42 +35,42 @@ func newRecoveryCodes() ([]seal.Secret, []directory.Hash) {
 
 func recoveryHash(code string) directory.Hash { return seal.HashToken("recovery code " + code) }
 
-// misread are digits that base32 does not have, and the letters that were meant.
-var misread = strings.NewReplacer("0", "O", "1", "I", "8", "B")
+// lookalikeReplacer are digits that base32 does not have, and the letters that were meant.
+var lookalikeReplacer = strings.NewReplacer("0", "O", "1", "I", "8", "B")
 
-// foldRecovery reads a recovery code as a person types it; empty if it cannot be one.
-func foldRecovery(typed string) string {
-	code := misread.Replace(strings.ToUpper(strip(typed)))
+// normalizeRecoveryCode reads a recovery code as a person types it; empty if it cannot be one.
+func normalizeRecoveryCode(input string) string {
+	code := lookalikeReplacer.Replace(strings.ToUpper(stripSeparators(input)))
 	if len(code) != recoveryChars || strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") != "" {
 		return ""
 	}
 	return code
 }
 
-// mailedDigits is the length of a code that is mailed.
-const mailedDigits = 8
+// emailCodeDigits is the length of a code that is mailed.
+const emailCodeDigits = 8
 
-// newMailedCode makes a code of eight digits. The modulo bias (2^64 is not a multiple of 10^8) is at most 2^-37.
-func newMailedCode() string {
+// newEmailCode makes a code of eight digits. The modulo bias (2^64 is not a multiple of 10^8) is at most 2^-37.
+func newEmailCode() string {
 	random := seal.NewRequestID()
-	return fmt.Sprintf("%0*d", mailedDigits, binary.BigEndian.Uint64(random[:8])%100_000_000)
+	return fmt.Sprintf("%0*d", emailCodeDigits, binary.BigEndian.Uint64(random[:8])%100_000_000)
 }
 
-// foldMailedCode reads a code as a person types it; empty if it cannot be one.
-func foldMailedCode(typed string) string {
-	code := strip(typed)
-	if len(code) != mailedDigits || strings.Trim(code, "0123456789") != "" {
+// normalizeEmailCode reads a code as a person types it; empty if it cannot be one.
+func normalizeEmailCode(input string) string {
+	code := stripSeparators(input)
+	if len(code) != emailCodeDigits || strings.Trim(code, "0123456789") != "" {
 		return ""
 	}
 	return code
 }
 
-// strip removes the separators that people type between groups.
-func strip(typed string) string {
+// stripSeparators removes the separators that people type between groups.
+func stripSeparators(input string) string {
 	return strings.Map(func(r rune) rune {
 		if r == ' ' || r == '-' || r == '\u00a0' || r == '\t' || r == '\n' || r == '\r' {
 			return -1
 		}
 		return r
-	}, typed)
+	}, input)
 }

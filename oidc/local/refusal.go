@@ -18,7 +18,7 @@ const (
 	ReasonChallengeInvalid Reason = "challenge_invalid"
 	ReasonChallengeExpired Reason = "challenge_expired"
 	ReasonReplayed         Reason = "replayed"
-	ReasonTries            Reason = "too_many_tries" // of one challenge; a new one can be started. Looks like a wrong code
+	ReasonTooManyAttempts  Reason = "too_many_tries" // of one challenge; a new one can be started. Looks like a wrong code
 	ReasonCodeWrong        Reason = "code_wrong"
 	ReasonPasskey          Reason = "passkey_refused"
 	ReasonPasskeyUnknown   Reason = "passkey_unknown"
@@ -27,14 +27,14 @@ const (
 	ReasonSuspended        Reason = "suspended"
 	ReasonLink             Reason = "setup_link" // of another region, expired or used
 	ReasonNotFresh         Reason = "not_fresh"
-	ReasonNotYours         Reason = "not_local"        // the session is from an identity provider, or is break-glass
-	ReasonFull             Reason = "full"             // the limit of passkeys is reached
-	ReasonMail             Reason = "mail_unavailable" // no mail server, or too many letters wait for it
+	ReasonNotLocal         Reason = "not_local"        // the session is from an identity provider, or is break-glass
+	ReasonTooManyPasskeys  Reason = "full"             // the limit of passkeys is reached
+	ReasonEmailUnavailable Reason = "mail_unavailable" // no mail server, or too many letters wait for it
 	ReasonAddressTaken     Reason = "address_taken"    // by somebody else of the organization
-	ReasonNothingLeft      Reason = "no_credentials"   // to sign in with at another address
-	ReasonMoves            Reason = "too_many_changes" // of the root user's address
-	ReasonTooManyMails     Reason = "too_many_mails"   // to addresses that the root user wants to have
-	ReasonTakeBack         Reason = "take_back_link"   // of another region, expired, used, or superseded
+	ReasonNoCredentials    Reason = "no_credentials"   // to sign in with at another address
+	ReasonTooManyChanges   Reason = "too_many_changes" // of the root user's address
+	ReasonTooManyEmails    Reason = "too_many_mails"   // to addresses that the root user wants to have
+	ReasonUndoLink         Reason = "take_back_link"   // of another region, expired, used, or superseded
 	ReasonUnavailable      Reason = "unavailable"
 	ReasonInternal         Reason = "internal"
 )
@@ -49,8 +49,8 @@ const (
 	ClassForm
 	// ClassExpired is a sign-in that cannot be finished and has to be started again.
 	ClassExpired
-	// ClassWrong is a wrong code, or one that is entered after too many attempts.
-	ClassWrong
+	// ClassWrongCode is a wrong code, or one that is entered after too many attempts.
+	ClassWrongCode
 	// ClassRefused is a means of signing in that is not accepted.
 	ClassRefused
 	// ClassSuspended is an organization that is suspended.
@@ -59,14 +59,14 @@ const (
 	ClassLink
 	// ClassNotFresh is a session that is too old for what was asked.
 	ClassNotFresh
-	// ClassNotYours is a session that has nothing to manage here.
-	ClassNotYours
-	// ClassMail is a code that cannot be mailed now, for known and unknown people alike.
-	ClassMail
+	// ClassNotLocal is a session that has nothing to manage here.
+	ClassNotLocal
+	// ClassEmail is a code that cannot be mailed now, for known and unknown people alike.
+	ClassEmail
 	// ClassAddress is an address that the root user cannot have, or not now.
 	ClassAddress
-	// ClassTakeBack is a link that can no longer undo a change of the root user's address.
-	ClassTakeBack
+	// ClassUndoLink is a link that can no longer undo a change of the root user's address.
+	ClassUndoLink
 	// ClassUnavailable is a temporary failure of this region.
 	ClassUnavailable
 )
@@ -74,13 +74,13 @@ const (
 // classes has a row per reason.
 var classes = map[Reason]Class{
 	ReasonForm:             ClassForm,
-	ReasonFull:             ClassForm,
+	ReasonTooManyPasskeys:  ClassForm,
 	ReasonChallengeMissing: ClassExpired,
 	ReasonChallengeInvalid: ClassExpired,
 	ReasonChallengeExpired: ClassExpired,
 	ReasonReplayed:         ClassExpired,
-	ReasonTries:            ClassWrong,
-	ReasonCodeWrong:        ClassWrong,
+	ReasonTooManyAttempts:  ClassWrongCode,
+	ReasonCodeWrong:        ClassWrongCode,
 	ReasonPasskey:          ClassRefused,
 	ReasonPasskeyUnknown:   ClassRefused,
 	ReasonPasskeyCloned:    ClassRefused,
@@ -88,13 +88,13 @@ var classes = map[Reason]Class{
 	ReasonSuspended:        ClassSuspended,
 	ReasonLink:             ClassLink,
 	ReasonNotFresh:         ClassNotFresh,
-	ReasonNotYours:         ClassNotYours,
-	ReasonMail:             ClassMail,
+	ReasonNotLocal:         ClassNotLocal,
+	ReasonEmailUnavailable: ClassEmail,
 	ReasonAddressTaken:     ClassAddress,
-	ReasonNothingLeft:      ClassAddress,
-	ReasonMoves:            ClassAddress,
-	ReasonTooManyMails:     ClassAddress,
-	ReasonTakeBack:         ClassTakeBack,
+	ReasonNoCredentials:    ClassAddress,
+	ReasonTooManyChanges:   ClassAddress,
+	ReasonTooManyEmails:    ClassAddress,
+	ReasonUndoLink:         ClassUndoLink,
 	ReasonUnavailable:      ClassUnavailable,
 	ReasonInternal:         ClassInternal,
 }
@@ -124,7 +124,7 @@ func refuse(reason Reason, cause error) *Refusal {
 
 // ledgerReason maps the ledger's refusal of a session or of credentials to a reason.
 func ledgerReason(err error) Reason {
-	if refused, ok := errors.AsType[*directory.Error](err); ok && refused.Field == "suspended" {
+	if dirErr, ok := errors.AsType[*directory.Error](err); ok && dirErr.Field == "suspended" {
 		return ReasonSuspended
 	}
 	switch directory.KindOf(err) {
@@ -135,7 +135,7 @@ func ledgerReason(err error) Reason {
 	case directory.KindForbidden, directory.KindNotFound:
 		return ReasonNotAllowed
 	case directory.KindTooLarge:
-		return ReasonFull
+		return ReasonTooManyPasskeys
 	case directory.KindConflict:
 		return ReasonPasskey // registered already
 	case directory.KindUnavailable, directory.KindExpired:

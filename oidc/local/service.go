@@ -32,7 +32,7 @@ type Deps struct {
 
 	// Mail sends an e-mail, which may take minutes. KindInvalid and KindForbidden are permanent errors; after others a code is
 	// sent again while it is still valid. nil: there is no mail server, and people who need an e-mail cannot sign in.
-	Mail func(ctx context.Context, letter mail.Letter) error
+	Mail func(ctx context.Context, msg mail.Message) error
 
 	// Record puts a failed try into an organization's log of sign-ins, and does not wait for it. nil: logs and metrics only.
 	Record func(organization directory.OrganizationID, row directory.SignIn)
@@ -47,11 +47,11 @@ type Deps struct {
 
 // Service signs people in without an identity provider. Safe for concurrent use.
 type Service struct {
-	deps     Deps
-	origin   string // of the sign-in page
-	box      *seal.Box
-	passkeys *webauthn.WebAuthn // nil where the sign-in page has no domain
-	queue    *mailQueue
+	deps         Deps
+	origin       string // of the sign-in page
+	box          *seal.Box
+	relyingParty *webauthn.WebAuthn // nil where the sign-in page has no domain
+	queue        *emailQueue
 }
 
 // New makes a Service.
@@ -76,27 +76,27 @@ func New(deps Deps) (*Service, error) {
 		deps:   deps,
 		origin: strings.ToLower(page.Scheme + "://" + page.Host),
 		box:    deps.Keyring.Box("local sign-in", deps.Identity.Region, deps.Identity.Cluster),
-		queue:  newMailQueue(),
+		queue:  newEmailQueue(),
 	}
-	if domain := strings.ToLower(page.Hostname()); !isAddress(domain) {
-		if s.passkeys, err = newPasskeys(domain, s.origin); err != nil {
+	if domain := strings.ToLower(page.Hostname()); !isIPAddress(domain) {
+		if s.relyingParty, err = newRelyingParty(domain, s.origin); err != nil {
 			return nil, fmt.Errorf("passkeys of %s: %w", domain, err)
 		}
 	}
 	return s, nil
 }
 
-// isAddress reports whether a host is an IP address: passkeys belong to a domain (Web Authentication §5.1.3).
-func isAddress(host string) bool {
+// isIPAddress reports whether a host is an IP address: passkeys belong to a domain (Web Authentication §5.1.3).
+func isIPAddress(host string) bool {
 	_, err := netip.ParseAddr(host)
 	return err == nil
 }
 
 func (s *Service) now() directory.Time { return directory.Time(s.deps.Now().UnixMicro()) }
 
-// confirmed returns a view with every write that any node has acknowledged: the first step of a sign-in may have been taken on
+// confirmedView returns a view with every write that any node has acknowledged: the first step of a sign-in may have been taken on
 // another node. A node that is cut off must return an error.
-func (s *Service) confirmed(ctx context.Context) (*state.View, *Refusal) {
+func (s *Service) confirmedView(ctx context.Context) (*state.View, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, refuse(ReasonUnavailable, err)
@@ -113,8 +113,8 @@ func (s *Service) propose(ctx context.Context, org directory.OrganizationID, act
 	return result, err
 }
 
-// Visit is what is known of the browser that a request came from.
-type Visit struct {
+// Browser is what is known of the browser that a request came from.
+type Browser struct {
 	Cookies []*http.Cookie
 	Agent   string // family of the browser, such as "Firefox on Linux"
 	Address string // from where
@@ -122,8 +122,8 @@ type Visit struct {
 	Language *ui.Language // of its pages; nil: the default language of mails
 }
 
-func (v *Visit) cookie(name string) (string, bool) {
-	for _, cookie := range v.Cookies {
+func (b *Browser) cookie(name string) (string, bool) {
+	for _, cookie := range b.Cookies {
 		if cookie.Name == name {
 			return cookie.Value, true
 		}

@@ -15,12 +15,12 @@ type SignedIn struct {
 	Token        seal.Secret   // for the session cookie
 	MaxAge       time.Duration // of that cookie
 	Organization directory.OrganizationID
-	Drop         string // name of a cookie to delete
-	Emergency    bool   // a break-glass session: only for the settings of connections
+	ClearCookie  string // name of a cookie to delete
+	BreakGlass   bool   // a break-glass session: only for the settings of connections
 }
 
-// opening holds what opens a session, besides the challenge.
-type opening struct {
+// authProof holds what opens a session, besides the challenge.
+type authProof struct {
 	recovery  directory.Hash
 	passkey   string
 	signCount uint32
@@ -36,39 +36,39 @@ var (
 	methodsCode           = []string{"otp"}
 )
 
-// open writes the one command that consumes the challenge and what was used, and opens the session.
-func (s *Service) open(ctx context.Context, who *signer, c *challenge, visit *Visit, by opening) (*SignedIn, *Refusal) {
-	policy := who.organization.SignIn
+// openSession writes the one command that consumes the challenge and what was used, and opens the session.
+func (s *Service) openSession(ctx context.Context, acct *account, c *challenge, browser *Browser, proof authProof) (*SignedIn, *Refusal) {
+	policy := acct.organization.SignIn
 	lifetime, idle := policy.Lifetime(), policy.SessionIdle
-	if who.kind == directory.AccountBreakGlass {
+	if acct.kind == directory.AccountBreakGlass {
 		lifetime, idle = directory.BreakGlassLifetime, 0
 	}
-	user := who.user
+	user := acct.user
 	if user == "" {
 		user = directory.ResourceID(seal.NewID())
 	}
 	token, hash := seal.MintToken(s.deps.SessionPrefix)
 	session := directory.SessionID(seal.NewID())
-	_, err := s.propose(ctx, who.organization.ID, who.actor(session), &command.OpenLocalSession{
+	_, err := s.propose(ctx, acct.organization.ID, acct.actor(session), &command.OpenLocalSession{
 		ID:              session,
 		Hash:            hash,
-		Email:           who.email,
+		Email:           acct.email,
 		User:            user,
 		Challenge:       c.hash(),
-		ChallengeExpiry: c.remembered(),
-		Recovery:        by.recovery,
-		Passkey:         by.passkey,
-		SignCount:       by.signCount,
+		ChallengeExpiry: c.retainUntil(),
+		Recovery:        proof.recovery,
+		Passkey:         proof.passkey,
+		SignCount:       proof.signCount,
 		Lifetime:        int64(lifetime),
-		SessionDetails:  command.SessionDetails{Idle: idle, Methods: by.methods, Agent: visit.Agent, Address: visit.Address},
+		SessionDetails:  command.SessionDetails{Idle: idle, Methods: proof.methods, Agent: browser.Agent, Address: browser.Address},
 	})
 	if err != nil {
 		return nil, refuse(ledgerReason(err), err)
 	}
-	s.deps.Logger.InfoContext(ctx, "signed in locally", slog.String("organization", string(who.organization.ID)),
-		slog.String("session", string(session)), slog.Bool("break_glass", who.kind == directory.AccountBreakGlass))
+	s.deps.Logger.InfoContext(ctx, "signed in locally", slog.String("organization", string(acct.organization.ID)),
+		slog.String("session", string(session)), slog.Bool("break_glass", acct.kind == directory.AccountBreakGlass))
 	return &SignedIn{
 		Token: token, MaxAge: time.Duration(lifetime) * time.Microsecond,
-		Organization: who.organization.ID, Emergency: who.kind == directory.AccountBreakGlass,
+		Organization: acct.organization.ID, BreakGlass: acct.kind == directory.AccountBreakGlass,
 	}, nil
 }

@@ -44,7 +44,7 @@ func (p *Provider) parseAuthRequest(q url.Values) (authRequest, string) {
 	if !ok {
 		return authRequest{}, "unknown client"
 	}
-	if !allowedURI(client.RedirectURIs, q.Get("redirect_uri")) {
+	if !isAllowedURI(client.RedirectURIs, q.Get("redirect_uri")) {
 		return authRequest{}, "redirect URI is not registered"
 	}
 	a := authRequest{
@@ -66,9 +66,9 @@ func (p *Provider) parseAuthRequest(q url.Values) (authRequest, string) {
 	return a, ""
 }
 
-// refusal is the OAuth error code for a request that cannot succeed, "" if it
+// errorCode is the OAuth error code for a request that cannot succeed, "" if it
 // can.
-func (a authRequest) refusal() string {
+func (a authRequest) errorCode() string {
 	switch {
 	case a.query.Get("response_type") != "code":
 		return "unsupported_response_type"
@@ -85,20 +85,20 @@ func (a authRequest) refusal() string {
 
 func (p *Provider) authorize(w http.ResponseWriter, r *http.Request) {
 	if err := r.ParseForm(); err != nil {
-		p.showError(w, "malformed request")
+		p.renderError(w, "malformed request")
 		return
 	}
 	a, problem := p.parseAuthRequest(r.Form)
 	if problem != "" {
-		p.showError(w, problem)
+		p.renderError(w, problem)
 		return
 	}
-	if code := a.refusal(); code != "" {
-		p.answer(w, a, url.Values{"error": {code}})
+	if code := a.errorCode(); code != "" {
+		p.sendAuthResponse(w, a, url.Values{"error": {code}})
 		return
 	}
-	if p.fails(ResponseError) {
-		p.answer(w, a, url.Values{
+	if p.shouldInject(ResponseError) {
+		p.sendAuthResponse(w, a, url.Values{
 			"error":             {"access_denied"},
 			"error_description": {`<h1>call +1 555 0100</h1><script>alert(1)</script>`},
 		})
@@ -106,14 +106,14 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request) {
 	}
 	s := p.sessionOf(r)
 	fresh := s != nil && (a.maxAge < 0 || p.now().Sub(s.authTime) <= a.maxAge)
-	asked := slices.Contains(a.prompts, "login") || slices.Contains(a.prompts, "select_account")
+	forceLogin := slices.Contains(a.prompts, "login") || slices.Contains(a.prompts, "select_account")
 	switch {
-	case fresh && !asked:
-		p.grant(w, a, s)
+	case fresh && !forceLogin:
+		p.issueCode(w, a, s)
 	case slices.Contains(a.prompts, "none"):
-		p.answer(w, a, url.Values{"error": {"login_required"}})
+		p.sendAuthResponse(w, a, url.Values{"error": {"login_required"}})
 	default:
-		p.showLogin(w, http.StatusOK, a, "")
+		p.renderLogin(w, http.StatusOK, a, "")
 	}
 }
 
@@ -122,32 +122,32 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request) {
 func (p *Provider) login(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, 64<<10)
 	if err := r.ParseForm(); err != nil {
-		p.showError(w, "malformed form")
+		p.renderError(w, "malformed form")
 		return
 	}
 	a, problem := p.parseAuthRequest(r.URL.Query())
 	if problem != "" {
-		p.showError(w, problem)
+		p.renderError(w, problem)
 		return
 	}
-	if code := a.refusal(); code != "" {
-		p.answer(w, a, url.Values{"error": {code}})
+	if code := a.errorCode(); code != "" {
+		p.sendAuthResponse(w, a, url.Values{"error": {code}})
 		return
 	}
 	user, ok := p.authenticate(r.PostForm)
 	if !ok {
 		a.hint = r.PostForm.Get("email")
-		p.showLogin(w, http.StatusUnauthorized, a, "E-mail or password is wrong.")
+		p.renderLogin(w, http.StatusUnauthorized, a, "E-mail or password is wrong.")
 		return
 	}
-	p.grant(w, a, p.openSession(w, user.Subject))
+	p.issueCode(w, a, p.openSession(w, user.Subject))
 }
 
 func (p *Provider) authenticate(form url.Values) (User, bool) {
 	if subject := form.Get("as"); subject != "" && p.demo {
-		return p.user(bySubject(subject))
+		return p.findUser(bySubject(subject))
 	}
-	user, ok := p.user(byEmail(form.Get("email")))
+	user, ok := p.findUser(byEmail(form.Get("email")))
 	return user, ok && user.Password != "" && user.Password == form.Get("password")
 }
 
@@ -171,11 +171,11 @@ func (p *Provider) sessionOf(r *http.Request) *session {
 	return p.sessions[c.Value]
 }
 
-// grant issues a code for the session and sends the browser back.
-func (p *Provider) grant(w http.ResponseWriter, a authRequest, s *session) {
+// issueCode issues a code for the session and sends the browser back.
+func (p *Provider) issueCode(w http.ResponseWriter, a authRequest, s *session) {
 	code := newSecret()
 	p.mu.Lock()
-	p.forgetExpired()
+	p.deleteExpired()
 	if !slices.Contains(s.clients, a.client.ID) {
 		s.clients = append(s.clients, a.client.ID)
 	}
@@ -191,41 +191,41 @@ func (p *Provider) grant(w http.ResponseWriter, a authRequest, s *session) {
 		expires:     p.now().Add(codeLifetime),
 	}
 	p.mu.Unlock()
-	p.answer(w, a, url.Values{"code": {code}})
+	p.sendAuthResponse(w, a, url.Values{"code": {code}})
 }
 
-// forgetExpired keeps a long-running demo small. The caller holds mu.
-func (p *Provider) forgetExpired() {
+// deleteExpired keeps a long-running demo small. The caller holds mu.
+func (p *Provider) deleteExpired() {
 	now := p.now()
-	old := func(_ string, g grant) bool { return now.After(g.expires) }
-	maps.DeleteFunc(p.codes, old)
-	maps.DeleteFunc(p.access, old)
+	expired := func(_ string, g grant) bool { return now.After(g.expires) }
+	maps.DeleteFunc(p.codes, expired)
+	maps.DeleteFunc(p.access, expired)
 }
 
-// answer sends parameters to the client, with state and iss (RFC 9207).
-func (p *Provider) answer(w http.ResponseWriter, a authRequest, params url.Values) {
+// sendAuthResponse sends parameters to the client, with state and iss (RFC 9207).
+func (p *Provider) sendAuthResponse(w http.ResponseWriter, a authRequest, params url.Values) {
 	if a.state != "" {
 		params.Set("state", a.state)
 	}
 	params.Set("iss", p.issuer)
-	if p.fails(ResponseIssMissing) || p.scripted(IssNotSupported) {
+	if p.shouldInject(ResponseIssMissing) || p.isScripted(IssNotSupported) {
 		params.Del("iss")
 	}
-	if p.fails(ResponseIssWrong) {
-		params.Set("iss", p.foreign())
+	if p.shouldInject(ResponseIssWrong) {
+		params.Set("iss", p.foreignURL())
 	}
-	if p.fails(ResponseStateMissing) {
+	if p.shouldInject(ResponseStateMissing) {
 		params.Del("state")
 	}
-	if p.fails(ResponseStateOther) {
+	if p.shouldInject(ResponseStateOther) {
 		params.Set("state", newSecret())
 	}
-	if p.fails(ResponseDuplicate) {
+	if p.shouldInject(ResponseDuplicate) {
 		params["code"] = append(params["code"], newSecret())
 		params["state"] = append(params["state"], newSecret())
 	}
 	if a.mode == "form_post" {
-		p.showFormPost(w, a.redirectURI, params)
+		p.renderFormPost(w, a.redirectURI, params)
 		return
 	}
 	target := a.redirectURI

@@ -45,13 +45,15 @@ func NewBrowser(transport http.RoundTripper) *Browser {
 type secureLoopback struct{ jar http.CookieJar }
 
 func (s secureLoopback) SetCookies(u *url.URL, cookies []*http.Cookie) {
-	s.jar.SetCookies(trusted(u), cookies)
+	s.jar.SetCookies(upgradeLoopbackURL(u), cookies)
 }
 
-func (s secureLoopback) Cookies(u *url.URL) []*http.Cookie { return s.jar.Cookies(trusted(u)) }
+func (s secureLoopback) Cookies(u *url.URL) []*http.Cookie {
+	return s.jar.Cookies(upgradeLoopbackURL(u))
+}
 
-func trusted(u *url.URL) *url.URL {
-	if !loopbackHost(u.Hostname()) {
+func upgradeLoopbackURL(u *url.URL) *url.URL {
+	if !isLoopbackHost(u.Hostname()) {
 		return u
 	}
 	secure := *u
@@ -66,48 +68,48 @@ func (b *Browser) Cookies(u *url.URL) []*http.Cookie { return b.client.Jar.Cooki
 func (b *Browser) SetCookies(u *url.URL, cookies []*http.Cookie) { b.client.Jar.SetCookies(u, cookies) }
 
 // Do sends one request with the browser's cookies and follows nothing.
-func (b *Browser) Do(req *http.Request) (*http.Response, error) { return buffered(b.client.Do(req)) }
+func (b *Browser) Do(req *http.Request) (*http.Response, error) { return bufferBody(b.client.Do(req)) }
 
 // SignIn opens startURL and continues like a person: it follows redirects, fills in the login form once, and submits a form_post
 // response, and a form at startURL that asks only for an e-mail address. It returns the first response that leads nowhere (its body is
 // in memory), and the URLs visited in order. A wrong password ends with the login page.
 func (b *Browser) SignIn(ctx context.Context, startURL, email, password string) (*http.Response, []string, error) {
-	step, err := get(ctx, startURL)
+	step, err := newGetRequest(ctx, startURL)
 	if err != nil {
 		return nil, nil, err
 	}
-	w := walk{email: email, password: password}
+	w := signInFlow{email: email, password: password}
 	var last *http.Response
 	for range maxSteps {
 		if b.StopAt != nil && b.StopAt(step.URL) {
-			return last, w.trail, nil
+			return last, w.visited, nil
 		}
-		w.trail = append(w.trail, step.URL.String())
+		w.visited = append(w.visited, step.URL.String())
 		if last, err = b.Do(step); err != nil {
-			return nil, w.trail, err
+			return nil, w.visited, err
 		}
 		next, err := w.next(last, step)
 		if err != nil || next == nil {
-			return last, w.trail, err
+			return last, w.visited, err
 		}
 		step = next
 	}
-	return last, w.trail, errTooManySteps
+	return last, w.visited, errTooManySteps
 }
 
-// walk is one sign-in.
-type walk struct {
+// signInFlow is one sign-in.
+type signInFlow struct {
 	email, password string
-	trail           []string
+	visited         []string
 	filled          bool // the login form was submitted
 }
 
 // next returns the request that an answer leads to, nil if none.
-func (w *walk) next(resp *http.Response, sent *http.Request) (*http.Request, error) {
+func (w *signInFlow) next(resp *http.Response, sent *http.Request) (*http.Request, error) {
 	if location := resp.Header.Get("Location"); location != "" && resp.StatusCode/100 == 3 {
-		return redirected(resp.StatusCode, location, sent)
+		return newRedirectRequest(resp.StatusCode, location, sent)
 	}
-	body, err := bodyOf(resp)
+	body, err := peekBody(resp)
 	if err != nil {
 		return nil, err
 	}
@@ -121,37 +123,37 @@ func (w *walk) next(resp *http.Response, sent *http.Request) (*http.Request, err
 		w.filled = true
 		form.fields.Set("email", w.email)
 		form.fields.Set("password", w.password)
-	case !login && form.fields.Has("email") && len(w.trail) == 1:
+	case !login && form.fields.Has("email") && len(w.visited) == 1:
 		form.fields.Set("email", w.email)
 	case !form.automatic:
 		return nil, nil
 	}
-	return form.request(sent.Context(), sent.URL)
+	return form.newRequest(sent.Context(), sent.URL)
 }
 
-// redirected keeps method and body for 307 and 308 only.
-func redirected(status int, location string, sent *http.Request) (*http.Request, error) {
+// newRedirectRequest keeps method and body for 307 and 308 only.
+func newRedirectRequest(status int, location string, sent *http.Request) (*http.Request, error) {
 	target, err := sent.URL.Parse(location)
 	if err != nil {
 		return nil, fmt.Errorf("redirect: %w", err)
 	}
 	keep := status == http.StatusTemporaryRedirect || status == http.StatusPermanentRedirect
 	if !keep || sent.GetBody == nil {
-		return get(sent.Context(), target.String())
+		return newGetRequest(sent.Context(), target.String())
 	}
 	body, err := sent.GetBody()
 	if err != nil {
 		return nil, fmt.Errorf("redirect: %w", err)
 	}
-	again, err := http.NewRequestWithContext(sent.Context(), sent.Method, target.String(), body)
+	req, err := http.NewRequestWithContext(sent.Context(), sent.Method, target.String(), body)
 	if err != nil {
 		return nil, fmt.Errorf("redirect: %w", err)
 	}
-	again.Header.Set("Content-Type", sent.Header.Get("Content-Type"))
-	return again, nil
+	req.Header.Set("Content-Type", sent.Header.Get("Content-Type"))
+	return req, nil
 }
 
-func get(ctx context.Context, rawURL string) (*http.Request, error) {
+func newGetRequest(ctx context.Context, rawURL string) (*http.Request, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, rawURL, nil)
 	if err != nil {
 		return nil, fmt.Errorf("open page: %w", err)
@@ -159,8 +161,8 @@ func get(ctx context.Context, rawURL string) (*http.Request, error) {
 	return req, nil
 }
 
-// buffered reads the body, so that the caller need not close it.
-func buffered(resp *http.Response, err error) (*http.Response, error) {
+// bufferBody reads the body, so that the caller need not close it.
+func bufferBody(resp *http.Response, err error) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -173,8 +175,8 @@ func buffered(resp *http.Response, err error) (*http.Response, error) {
 	return resp, nil
 }
 
-// bodyOf reads a buffered body and leaves it readable.
-func bodyOf(resp *http.Response) (string, error) {
+// peekBody reads a buffered body and leaves it readable.
+func peekBody(resp *http.Response) (string, error) {
 	body, err := io.ReadAll(resp.Body)
 	resp.Body = io.NopCloser(bytes.NewReader(body))
 	return string(body), err
@@ -201,12 +203,12 @@ func parseForm(page string) (webForm, bool) {
 		return webForm{}, false
 	}
 	f := webForm{
-		action:    attributesOf(m[1])["action"],
+		action:    parseAttributes(m[1])["action"],
 		fields:    url.Values{},
 		automatic: strings.Contains(page, "forms[0].submit()"),
 	}
 	for _, input := range inputTag.FindAllStringSubmatch(m[2], -1) {
-		a := attributesOf(input[1])
+		a := parseAttributes(input[1])
 		if a["name"] != "" {
 			f.fields.Add(a["name"], a["value"])
 		}
@@ -214,7 +216,7 @@ func parseForm(page string) (webForm, bool) {
 	return f, true
 }
 
-func attributesOf(tag string) map[string]string {
+func parseAttributes(tag string) map[string]string {
 	attributes := map[string]string{}
 	for _, m := range attribute.FindAllStringSubmatch(tag, -1) {
 		attributes[strings.ToLower(m[1])] = html.UnescapeString(m[2])
@@ -222,7 +224,7 @@ func attributesOf(tag string) map[string]string {
 	return attributes
 }
 
-func (f webForm) request(ctx context.Context, page *url.URL) (*http.Request, error) {
+func (f webForm) newRequest(ctx context.Context, page *url.URL) (*http.Request, error) {
 	target, err := page.Parse(f.action)
 	if err != nil {
 		return nil, fmt.Errorf("submit form: %w", err)

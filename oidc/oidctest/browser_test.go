@@ -35,7 +35,7 @@ func TestBrowser(t *testing.T) {
 	tests := []struct {
 		path, want string
 		steps      int
-		fails      bool
+		wantErr    bool
 	}{
 		{"/ask", "ada@acme.example <t> __Host-tx=1 <nil>", 3, false},
 		{"/later", "<form", 2, false}, // an e-mail form elsewhere is an end
@@ -44,9 +44,9 @@ func TestBrowser(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.path, func(t *testing.T) {
-			resp, trail, err := oidctest.NewBrowser(nil).SignIn(t.Context(), server.URL+tt.path, ada.Email, "")
-			if (err != nil) != tt.fails || len(trail) != tt.steps {
-				t.Fatalf("trail %q, error %v", trail, err)
+			resp, visited, err := oidctest.NewBrowser(nil).SignIn(t.Context(), server.URL+tt.path, ada.Email, "")
+			if (err != nil) != tt.wantErr || len(visited) != tt.steps {
+				t.Fatalf("trail %q, error %v", visited, err)
 			}
 			body, _ := io.ReadAll(resp.Body)
 			if !strings.Contains(string(body), tt.want) {

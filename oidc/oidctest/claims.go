@@ -77,14 +77,14 @@ func claimFaults() []claimFault {
 			}
 		}
 	}
-	at := func(name string, offset time.Duration) func(*claims, time.Time, string, string) {
+	setTime := func(name string, offset time.Duration) func(*claims, time.Time, string, string) {
 		return func(c *claims, now time.Time, _, _ string) { c.set(name, now.Add(offset).Unix()) }
 	}
 	return []claimFault{
 		{IssWrong, func(c *claims, _ time.Time, _, foreign string) { c.set("iss", foreign) }},
-		{IssSlash, func(c *claims, _ time.Time, _, _ string) { c.set("iss", toggleSlash(c.text("iss"))) }},
+		{IssSlash, func(c *claims, _ time.Time, _, _ string) { c.set("iss", toggleSlash(c.stringValue("iss"))) }},
 		{IssCase, func(c *claims, _ time.Time, _, _ string) {
-			scheme, rest, _ := strings.Cut(c.text("iss"), ":")
+			scheme, rest, _ := strings.Cut(c.stringValue("iss"), ":")
 			c.set("iss", strings.ToUpper(scheme)+":"+rest)
 		}},
 		{AudOther, set("aud", "another-client")},
@@ -94,13 +94,13 @@ func claimFaults() []claimFault {
 		{NonceMissing, drop("nonce")},
 		{NonceOther, set("nonce", "a-nonce-of-somebody-else")},
 		{IatMissing, drop("iat")},
-		{IatFuture, at("iat", time.Hour)},
-		{IatOld, at("iat", -48*time.Hour)},
+		{IatFuture, setTime("iat", time.Hour)},
+		{IatOld, setTime("iat", -48*time.Hour)},
 		{ExpMissing, drop("exp")},
-		{ExpPast, at("exp", -time.Hour)},
-		{NbfFuture, at("nbf", time.Hour)},
+		{ExpPast, setTime("exp", -time.Hour)},
+		{NbfFuture, setTime("nbf", time.Hour)},
 		{AuthTimeMissing, drop("auth_time")},
-		{AuthTimeOld, at("auth_time", -48*time.Hour)},
+		{AuthTimeOld, setTime("auth_time", -48*time.Hour)},
 		{SubMissing, drop("sub")},
 		{SubEmpty, set("sub", "")},
 		{SubLong, set("sub", strings.Repeat("s", 300))},
@@ -122,8 +122,8 @@ func claimFaults() []claimFault {
 	}
 }
 
-// text is the string value of a claim, "" if it has none.
-func (c claims) text(name string) string {
+// stringValue is the string value of a claim, "" if it has none.
+func (c claims) stringValue(name string) string {
 	for _, m := range c {
 		if m.name == name {
 			s, _ := m.value.(string)
@@ -133,17 +133,17 @@ func (c claims) text(name string) string {
 	return ""
 }
 
-// wrong applies the scripted claim faults.
-func (p *Provider) wrong(c *claims, client string) {
+// applyClaimFaults applies the scripted claim faults.
+func (p *Provider) applyClaimFaults(c *claims, client string) {
 	for _, f := range claimFaults() {
-		if p.fails(f.fault) {
-			f.apply(c, p.now(), client, p.foreign())
+		if p.shouldInject(f.fault) {
+			f.apply(c, p.now(), client, p.foreignURL())
 		}
 	}
 }
 
-// profile is what the scopes allow to say about the user.
-func profile(u User, scopes []string) claims {
+// userClaims is what the scopes allow to say about the user.
+func userClaims(u User, scopes []string) claims {
 	var c claims
 	if slices.Contains(scopes, "email") && u.Email != "" {
 		c.add("email", u.Email)

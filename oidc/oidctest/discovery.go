@@ -13,12 +13,12 @@ import (
 // hugeBytes is the length of answers that a client must not read to the end.
 const hugeBytes = 64 << 20
 
-// Announce sets which algorithms the discovery document lists; none lists the
+// AdvertiseAlgorithms sets which algorithms the discovery document lists; none lists the
 // one that tokens are signed with.
-func (p *Provider) Announce(algorithms ...jose.SignatureAlgorithm) {
+func (p *Provider) AdvertiseAlgorithms(algorithms ...jose.SignatureAlgorithm) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.announced = slices.Clone(algorithms)
+	p.advertised = slices.Clone(algorithms)
 }
 
 // SetCacheControl sets the Cache-Control of an endpoint's answers, "no-store"
@@ -40,20 +40,20 @@ func (p *Provider) cacheControl(endpoint Endpoint) string {
 
 func (p *Provider) discovery(w http.ResponseWriter, r *http.Request) {
 	switch {
-	case p.fails(DiscoveryFails):
+	case p.shouldInject(DiscoveryFails):
 		http.Error(w, "scripted failure", http.StatusInternalServerError)
-	case p.fails(DiscoveryHang):
+	case p.shouldInject(DiscoveryHang):
 		p.hang(r.Context())
-	case p.fails(DiscoveryHuge):
+	case p.shouldInject(DiscoveryHuge):
 		writeHuge(w)
-	case p.fails(DiscoveryHTML):
+	case p.shouldInject(DiscoveryHTML):
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		_, _ = io.WriteString(w, "<html><script>alert(1)</script></html>")
-	case p.fails(DiscoveryNested):
+	case p.shouldInject(DiscoveryNested):
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = io.WriteString(w, `{"issuer":`+strings.Repeat("[", 100_000))
-	case p.fails(DiscoveryRedirect):
-		http.Redirect(w, r, p.foreign(), http.StatusTemporaryRedirect)
+	case p.shouldInject(DiscoveryRedirect):
+		http.Redirect(w, r, p.foreignURL(), http.StatusTemporaryRedirect)
 	default:
 		writeJSON(w, http.StatusOK, p.metadata())
 	}
@@ -63,8 +63,8 @@ func (p *Provider) discovery(w http.ResponseWriter, r *http.Request) {
 func (p *Provider) metadata() map[string]any {
 	p.mu.Lock()
 	algorithms := []jose.SignatureAlgorithm{p.algorithm}
-	if len(p.announced) > 0 {
-		algorithms = slices.Clone(p.announced)
+	if len(p.advertised) > 0 {
+		algorithms = slices.Clone(p.advertised)
 	}
 	p.mu.Unlock()
 	doc := map[string]any{
@@ -88,25 +88,25 @@ func (p *Provider) metadata() map[string]any {
 		"backchannel_logout_supported":                     true,
 		"backchannel_logout_session_supported":             true,
 	}
-	if p.fails(DiscoveryWrongIssuer) {
-		doc["issuer"] = p.foreign()
+	if p.shouldInject(DiscoveryWrongIssuer) {
+		doc["issuer"] = p.foreignURL()
 	}
-	if p.fails(DiscoverySlash) {
+	if p.shouldInject(DiscoverySlash) {
 		doc["issuer"] = toggleSlash(p.issuer)
 	}
-	if p.fails(DiscoveryForeign) {
-		doc["authorization_endpoint"] = strings.TrimSuffix(p.foreign(), "/") + "/authorize"
+	if p.shouldInject(DiscoveryForeign) {
+		doc["authorization_endpoint"] = strings.TrimSuffix(p.foreignURL(), "/") + "/authorize"
 	}
-	if p.fails(DiscoveryForeignKeys) {
-		doc["jwks_uri"] = strings.TrimSuffix(p.foreign(), "/") + "/keys"
+	if p.shouldInject(DiscoveryForeignKeys) {
+		doc["jwks_uri"] = strings.TrimSuffix(p.foreignURL(), "/") + "/keys"
 	}
-	if p.fails(PKCENotAnnounced) {
+	if p.shouldInject(PKCENotAnnounced) {
 		delete(doc, "code_challenge_methods_supported")
 	}
-	if p.scripted(EndSessionNotAnnounced) {
+	if p.isScripted(EndSessionNotAnnounced) {
 		delete(doc, "end_session_endpoint")
 	}
-	if p.scripted(IssNotSupported) {
+	if p.isScripted(IssNotSupported) {
 		delete(doc, "authorization_response_iss_parameter_supported")
 	}
 	return doc
@@ -114,37 +114,37 @@ func (p *Provider) metadata() map[string]any {
 
 func (p *Provider) jwks(w http.ResponseWriter, r *http.Request) {
 	switch {
-	case p.fails(KeysFail):
+	case p.shouldInject(KeysFail):
 		http.Error(w, "scripted failure", http.StatusInternalServerError)
 		return
-	case p.fails(KeysHang):
+	case p.shouldInject(KeysHang):
 		p.hang(r.Context())
 		return
-	case p.fails(KeysHuge):
+	case p.shouldInject(KeysHuge):
 		writeHuge(w)
 		return
 	}
 	published := p.publicKeys()
-	if p.fails(KeysNoKid) {
+	if p.shouldInject(KeysNoKid) {
 		for i := range published {
 			published[i].KeyID = ""
 		}
 	}
 	keys := make([]any, 0, len(published)+3)
-	if p.fails(KeysUnknown) {
+	if p.shouldInject(KeysUnknown) {
 		keys = append(keys,
 			map[string]any{"kty": "AKP", "alg": "ML-DSA-44", "kid": "unknown", "pub": "AAAA"},
 			map[string]any{"kty": "EC", "crv": "P-256", "kid": "malformed", "x": "!", "y": "!"},
 		)
 	}
-	if p.fails(KeysDecoys) {
+	if p.shouldInject(KeysDecoys) {
 		for range 3 {
 			decoy, err := newKey("ES256")
 			if err != nil {
 				http.Error(w, "no decoy", http.StatusInternalServerError)
 				return
 			}
-			keys = append(keys, decoy.published())
+			keys = append(keys, decoy.publicJWK())
 		}
 	}
 	for _, k := range published {

@@ -80,7 +80,7 @@ const (
 	TokenNoIDToken Fault = "token_no_id_token"
 	PKCEIgnored    Fault = "pkce_ignored" // verifier not compared
 	CodeReusable   Fault = "code_reusable"
-	CodeBurnt      Fault = "code_burnt" // a failed client authentication invalidates the code
+	CodeBurned     Fault = "code_burnt" // a failed client authentication invalidates the code
 )
 
 // Faults of userinfo.
@@ -146,9 +146,9 @@ func (p *Provider) Script(f Faults) {
 	p.script = Faults{Once: slices.Clone(f.Once), Lasting: slices.Clone(f.Lasting), Foreign: f.Foreign}
 }
 
-// fails reports whether the fault is to happen now, and uses it up if it was
+// shouldInject reports whether the fault is to happen now, and uses it up if it was
 // scripted once.
-func (p *Provider) fails(f Fault) bool {
+func (p *Provider) shouldInject(f Fault) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if slices.Contains(p.script.Lasting, f) {
@@ -162,15 +162,15 @@ func (p *Provider) fails(f Fault) bool {
 	return true
 }
 
-// scripted reports whether the fault is on, without using it up: for faults
+// isScripted reports whether the fault is on, without using it up: for faults
 // that are properties of a provider rather than of one answer.
-func (p *Provider) scripted(f Fault) bool {
+func (p *Provider) isScripted(f Fault) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Contains(p.script.Lasting, f) || slices.Contains(p.script.Once, f)
 }
 
-func (p *Provider) foreign() string {
+func (p *Provider) foreignURL() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.script.Foreign != "" {

@@ -52,8 +52,8 @@ func signES256(t *testing.T, key *ecdsa.PrivateKey, claims map[string]any) strin
 	return compact
 }
 
-// parts returns header and payload of a compact token, undecoded numbers kept.
-func parts(t *testing.T, token string) (header map[string]any, payload string) {
+// splitToken returns header and payload of a compact token, undecoded numbers kept.
+func splitToken(t *testing.T, token string) (header map[string]any, payload string) {
 	t.Helper()
 	split := strings.Split(token, ".")
 	if len(split) != 3 {
@@ -77,7 +77,7 @@ func parts(t *testing.T, token string) (header map[string]any, payload string) {
 // it is that party's affair.
 func TestClaimFaults(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	p := start(t, oidctest.Config{Users: []oidctest.User{ada}, Now: func() time.Time { return now }})
+	p := startProvider(t, oidctest.Config{Users: []oidctest.User{ada}, Now: func() time.Time { return now }})
 	tests := []struct {
 		fault   oidctest.Fault
 		with    string // in the payload
@@ -124,7 +124,7 @@ func TestClaimFaults(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, payload := parts(t, token)
+			_, payload := splitToken(t, token)
 			if !strings.Contains(payload, tt.with) || (tt.without != "" && strings.Contains(payload, tt.without)) {
 				t.Errorf("payload %.400s", payload)
 			}
@@ -132,7 +132,7 @@ func TestClaimFaults(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, payload = parts(t, clean)
+			_, payload = splitToken(t, clean)
 			for _, want := range []string{`"iss":"` + p.Issuer() + `"`, `"sub":"sub-ada"`, `"aud":"app"`, `"nonce":"n"`, `"iat":1800000000`, `"email_verified":true`} {
 				if !strings.Contains(payload, want) {
 					t.Errorf("the fault lasts: %s", payload)
@@ -144,16 +144,16 @@ func TestClaimFaults(t *testing.T) {
 
 // TestSignatureFaults needs a party that refuses what go-oidc refuses.
 func TestSignatureFaults(t *testing.T) {
-	p := start(t, oidctest.Config{Users: []oidctest.User{ada}})
+	p := startProvider(t, oidctest.Config{Users: []oidctest.User{ada}})
 	verifier := func() *oidc.IDTokenVerifier {
 		keys := oidc.NewRemoteKeySet(t.Context(), p.Issuer()+"/keys")
 		return oidc.NewVerifier(p.Issuer(), keys, &oidc.Config{ClientID: "app", SupportedSigningAlgs: []string{"ES256", "RS256", "PS256"}})
 	}
 	tests := []struct {
-		fault   oidctest.Fault
-		refused bool // by go-oidc; what it accepts is for the caller to refuse
-		header  string
-		value   any
+		fault    oidctest.Fault
+		rejected bool // by go-oidc; what it accepts is for the caller to refuse
+		header   string
+		value    any
 	}{
 		{oidctest.SigBad, true, "alg", "ES256"},
 		{oidctest.SigOtherKey, true, "alg", "ES256"},
@@ -176,11 +176,11 @@ func TestSignatureFaults(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			header, _ := parts(t, token)
+			header, _ := splitToken(t, token)
 			if header[tt.header] != tt.value {
 				t.Errorf("header %v", header)
 			}
-			if _, err := verifier().Verify(t.Context(), token); (err != nil) != tt.refused {
+			if _, err := verifier().Verify(t.Context(), token); (err != nil) != tt.rejected {
 				t.Errorf("verify: %v", err)
 			}
 			p.Script(oidctest.Faults{})
@@ -203,7 +203,7 @@ func TestSignatureFaults(t *testing.T) {
 }
 
 func TestPublishedKeyFaults(t *testing.T) {
-	p := start(t, oidctest.Config{Users: []oidctest.User{ada}})
+	p := startProvider(t, oidctest.Config{Users: []oidctest.User{ada}})
 	keysWith := func(f oidctest.Fault) []map[string]any {
 		t.Helper()
 		p.Script(oidctest.Faults{Once: []oidctest.Fault{f}})
@@ -252,7 +252,7 @@ func TestResponseFaults(t *testing.T) {
 		{oidctest.ResponseStateMissing, "state", nil},
 		{oidctest.ResponseError, "error", []string{"access_denied"}},
 	}
-	rp := newParty(t, oidctest.Config{})
+	rp := newRelyingParty(t, oidctest.Config{})
 	for _, tt := range tests {
 		t.Run(string(tt.fault), func(t *testing.T) {
 			rp.idp.Script(oidctest.Faults{Lasting: []oidctest.Fault{tt.fault}, Foreign: foreign})
@@ -286,7 +286,7 @@ func TestTokenEndpointFaults(t *testing.T) {
 		{oidctest.AtHashWrong, "at_hash:"},
 		{oidctest.TypAccessToken, "hello"}, // typ is the caller's to check
 	}
-	rp := newParty(t, oidctest.Config{})
+	rp := newRelyingParty(t, oidctest.Config{})
 	for _, tt := range tests {
 		t.Run(string(tt.fault), func(t *testing.T) {
 			rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{tt.fault}})
@@ -307,7 +307,7 @@ func TestTokenEndpointFaults(t *testing.T) {
 		}
 	})
 	t.Run("hang", func(t *testing.T) {
-		code := rp.code(t)
+		code := rp.authorizationCode(t)
 		rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.TokenHang}})
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
@@ -317,13 +317,13 @@ func TestTokenEndpointFaults(t *testing.T) {
 	})
 	t.Run("PKCE ignored", func(t *testing.T) {
 		rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.PKCEIgnored}})
-		if _, err := rp.config.Exchange(t.Context(), rp.code(t), oauth2.VerifierOption(strings.Repeat("v", 43))); err != nil {
+		if _, err := rp.config.Exchange(t.Context(), rp.authorizationCode(t), oauth2.VerifierOption(strings.Repeat("v", 43))); err != nil {
 			t.Error(err)
 		}
 	})
 	t.Run("code reusable", func(t *testing.T) {
 		rp.idp.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeReusable}})
-		code := rp.code(t)
+		code := rp.authorizationCode(t)
 		for range 2 {
 			if _, err := rp.config.Exchange(t.Context(), code, oauth2.VerifierOption(rp.verifier)); err != nil {
 				t.Error(err)
@@ -334,7 +334,7 @@ func TestTokenEndpointFaults(t *testing.T) {
 
 func TestUserinfoFaults(t *testing.T) {
 	users := []oidctest.User{{Subject: "sub-eve", Email: "eve@acme.example", Password: "p"}}
-	rp := newParty(t, oidctest.Config{Users: users})
+	rp := newRelyingParty(t, oidctest.Config{Users: users})
 	if status, body := rp.signIn(); status != 200 {
 		t.Fatalf("sign-in %d %s", status, body)
 	}
@@ -377,7 +377,7 @@ func TestUserinfoFaults(t *testing.T) {
 }
 
 func TestDiscoveryFaults(t *testing.T) {
-	p := start(t, oidctest.Config{})
+	p := startProvider(t, oidctest.Config{})
 	tests := []struct {
 		fault oidctest.Fault
 		key   string

@@ -36,7 +36,7 @@ func (p *Provider) IDToken(clientID, subject, nonce string) (string, error) {
 
 // idToken builds and signs; at_hash and c_hash are left out for empty values.
 func (p *Provider) idToken(g grant, accessToken, code string) (string, error) {
-	user, ok := p.user(bySubject(g.subject))
+	user, ok := p.findUser(bySubject(g.subject))
 	if !ok {
 		return "", errNoUser
 	}
@@ -60,10 +60,10 @@ func (p *Provider) idToken(g grant, accessToken, code string) (string, error) {
 	if code != "" {
 		c.add("c_hash", p.halfHash(code))
 	}
-	for _, m := range profile(user, g.scopes) {
+	for _, m := range userClaims(user, g.scopes) {
 		c.set(m.name, m.value)
 	}
-	p.wrong(&c, g.client)
+	p.applyClaimFaults(&c, g.client)
 	return p.sign("JWT", c)
 }
 
@@ -81,15 +81,15 @@ func (p *Provider) halfHash(value string) string {
 	return base64.RawURLEncoding.EncodeToString(h.Sum(nil)[:h.Size()/2])
 }
 
-// signing is how a payload is signed; the faults below change it.
-type signing struct {
-	key     keyName
-	alg     jose.SignatureAlgorithm // "" = the key's
-	typ     string
-	kid     string // "" = the key's; noKid = none
-	secret  []byte // HMAC key instead of the key
-	unknown bool   // sign with a key that is not published
-	crit    bool
+// signOptions is how a payload is signed; the faults below change it.
+type signOptions struct {
+	key         keyName
+	alg         jose.SignatureAlgorithm // "" = the key's
+	typ         string
+	kid         string // "" = the key's; noKid = none
+	secret      []byte // HMAC key instead of the key
+	unpublished bool   // sign with a key that is not published
+	crit        bool
 }
 
 const noKid = "\x00"
@@ -97,20 +97,20 @@ const noKid = "\x00"
 // signFaults change how the token is signed, in order.
 func signFaults() []struct {
 	fault Fault
-	apply func(*signing)
+	apply func(*signOptions)
 } {
 	return []struct {
 		fault Fault
-		apply func(*signing)
+		apply func(*signOptions)
 	}{
-		{SigOtherKey, func(s *signing) { s.unknown = true }},
-		{KidMissing, func(s *signing) { s.kid = noKid }},
-		{KidUnknown, func(s *signing) { s.kid = newSecret(); s.unknown = true }},
-		{KeyUseEnc, func(s *signing) { s.key = keyEnc }},
-		{KeyRSA1024, func(s *signing) { s.key = keyWeak }},
-		{KeyAlgMismatch, func(s *signing) { s.key = keyName(jose.RS256); s.alg = jose.PS256 }},
-		{TypAccessToken, func(s *signing) { s.typ = "at+jwt" }},
-		{CritUnknown, func(s *signing) { s.crit = true }},
+		{SigOtherKey, func(s *signOptions) { s.unpublished = true }},
+		{KidMissing, func(s *signOptions) { s.kid = noKid }},
+		{KidUnknown, func(s *signOptions) { s.kid = newSecret(); s.unpublished = true }},
+		{KeyUseEnc, func(s *signOptions) { s.key = keyEnc }},
+		{KeyRSA1024, func(s *signOptions) { s.key = keyWeak }},
+		{KeyAlgMismatch, func(s *signOptions) { s.key = keyName(jose.RS256); s.alg = jose.PS256 }},
+		{TypAccessToken, func(s *signOptions) { s.typ = "at+jwt" }},
+		{CritUnknown, func(s *signOptions) { s.crit = true }},
 	}
 }
 
@@ -122,41 +122,41 @@ func (p *Provider) sign(typ string, c claims) (string, error) {
 		return "", fmt.Errorf("marshal claims: %w", err)
 	}
 	switch {
-	case p.fails(AlgNone):
-		return unsigned("none", payload), nil
-	case p.fails(AlgNoneMixed):
-		return unsigned("nOnE", payload), nil
-	case p.fails(AlgHS256Public):
+	case p.shouldInject(AlgNone):
+		return newUnsignedToken("none", payload), nil
+	case p.shouldInject(AlgNoneMixed):
+		return newUnsignedToken("nOnE", payload), nil
+	case p.shouldInject(AlgHS256Public):
 		return p.signWithPublicKey(payload)
 	}
-	s := signing{key: p.currentKey(), typ: typ}
+	s := signOptions{key: p.currentKey(), typ: typ}
 	for _, f := range signFaults() {
-		if p.fails(f.fault) {
+		if p.shouldInject(f.fault) {
 			f.apply(&s)
 		}
 	}
-	signed, err := p.jws(s, payload)
+	signed, err := p.signPayload(s, payload)
 	if err != nil {
 		return "", err
 	}
 	switch {
-	case p.fails(JSONSerialized):
+	case p.shouldInject(JSONSerialized):
 		return signed.FullSerialize(), nil
-	case p.fails(SigBad):
+	case p.shouldInject(SigBad):
 		return p.breakSignature(signed)
-	case p.fails(PayloadSwapped):
+	case p.shouldInject(PayloadSwapped):
 		return p.swapPayload(signed, c)
 	}
 	return signed.CompactSerialize()
 }
 
-func (p *Provider) jws(s signing, payload []byte) (*jose.JSONWebSignature, error) {
+func (p *Provider) signPayload(s signOptions, payload []byte) (*jose.JSONWebSignature, error) {
 	key, err := p.signingKey(s.key)
 	if err != nil {
 		return nil, err
 	}
 	kid := key.kid
-	if s.unknown {
+	if s.unpublished {
 		if key, err = newKey(s.key); err != nil {
 			return nil, err
 		}
@@ -201,7 +201,7 @@ func (p *Provider) signWithPublicKey(payload []byte) (string, error) {
 		return "", fmt.Errorf("marshal public key: %w", err)
 	}
 	secret := pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})
-	signed, err := p.jws(signing{key: keyName(jose.RS256), typ: "JWT", secret: secret}, payload)
+	signed, err := p.signPayload(signOptions{key: keyName(jose.RS256), typ: "JWT", secret: secret}, payload)
 	if err != nil {
 		return "", err
 	}
@@ -237,7 +237,7 @@ func (p *Provider) swapPayload(signed *jose.JSONWebSignature, c claims) (string,
 	return strings.Join(parts, "."), nil
 }
 
-func unsigned(alg string, payload []byte) string {
+func newUnsignedToken(alg string, payload []byte) string {
 	header, _ := json.Marshal(map[string]string{"alg": alg, "typ": "JWT"}) // strings always marshal
 	return base64.RawURLEncoding.EncodeToString(header) + "." + base64.RawURLEncoding.EncodeToString(payload) + "."
 }

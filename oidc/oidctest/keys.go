@@ -29,7 +29,7 @@ type signingKey struct {
 	private crypto.Signer
 }
 
-func (k *signingKey) published() jose.JSONWebKey {
+func (k *signingKey) publicJWK() jose.JSONWebKey {
 	return jose.JSONWebKey{Key: k.private.Public(), KeyID: k.kid, Algorithm: string(k.alg), Use: k.use}
 }
 
@@ -69,7 +69,7 @@ func (p *Provider) signingKey(name keyName) (*signingKey, error) {
 	if ok {
 		return key, nil
 	}
-	made, err := newKey(name)
+	generated, err := newKey(name)
 	if err != nil {
 		return nil, err
 	}
@@ -78,8 +78,8 @@ func (p *Provider) signingKey(name keyName) (*signingKey, error) {
 	if key, ok := p.keys[name]; ok {
 		return key, nil
 	}
-	p.keys[name] = made
-	return made, nil
+	p.keys[name] = generated
+	return generated, nil
 }
 
 func newKey(name keyName) (*signingKey, error) {
@@ -123,7 +123,7 @@ func (p *Provider) publicKeys() []jose.JSONWebKey {
 	slices.Sort(names)
 	published := make([]jose.JSONWebKey, len(names))
 	for i, name := range names {
-		published[i] = p.keys[name].published()
+		published[i] = p.keys[name].publicJWK()
 	}
 	return published
 }

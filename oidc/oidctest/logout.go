@@ -29,7 +29,7 @@ const EndSessionNotAnnounced Fault = "end_session_not_announced"
 // channel, and sends the browser on (RP-Initiated Logout 1.0).
 func (p *Provider) endSession(w http.ResponseWriter, r *http.Request) {
 	if err := r.ParseForm(); err != nil {
-		p.showError(w, "malformed request")
+		p.renderError(w, "malformed request")
 		return
 	}
 	clientID := r.Form.Get("client_id")
@@ -50,8 +50,8 @@ func (p *Provider) endSession(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	client, ok := p.client(clientID)
-	if !ok || !allowedURI(client.PostLogoutRedirectURIs, target) {
-		p.showError(w, "post-logout redirect URI is not registered")
+	if !ok || !isAllowedURI(client.PostLogoutRedirectURIs, target) {
+		p.renderError(w, "post-logout redirect URI is not registered")
 		return
 	}
 	if state := r.Form.Get("state"); state != "" {
@@ -111,33 +111,33 @@ func (p *Provider) LogoutToken(clientID, sub, sid string) (string, error) {
 	if sid != "" {
 		c.add("sid", sid)
 	}
-	p.wrong(&c, clientID)
-	p.wrongLogout(&c)
+	p.applyClaimFaults(&c, clientID)
+	p.applyLogoutFaults(&c)
 	payload, err := c.MarshalJSON()
 	if err != nil {
 		return "", fmt.Errorf("marshal logout token: %w", err)
 	}
-	if p.fails(LogoutAlgNone) {
-		return unsigned("none", payload), nil
+	if p.shouldInject(LogoutAlgNone) {
+		return newUnsignedToken("none", payload), nil
 	}
-	how := signing{key: p.currentKey(), typ: "logout+jwt"}
-	if p.fails(LogoutWrongTyp) {
-		how.typ = "at+jwt"
+	opts := signOptions{key: p.currentKey(), typ: "logout+jwt"}
+	if p.shouldInject(LogoutWrongTyp) {
+		opts.typ = "at+jwt"
 	}
-	if p.fails(LogoutWrongAlg) {
-		how.key = otherKey(how.key)
+	if p.shouldInject(LogoutWrongAlg) {
+		opts.key = otherKey(opts.key)
 	}
-	signed, err := p.jws(how, payload)
+	signed, err := p.signPayload(opts, payload)
 	if err != nil {
 		return "", err
 	}
-	if p.fails(LogoutSigBad) {
+	if p.shouldInject(LogoutSigBad) {
 		return p.breakSignature(signed)
 	}
 	return signed.CompactSerialize()
 }
 
-func (p *Provider) wrongLogout(c *claims) {
+func (p *Provider) applyLogoutFaults(c *claims) {
 	faults := []struct {
 		fault Fault
 		apply func()
@@ -146,7 +146,7 @@ func (p *Provider) wrongLogout(c *claims) {
 		{LogoutWrongEvent, func() { c.set("events", map[string]any{logoutEvent + "s": map[string]any{}}) }},
 		{LogoutNonce, func() { c.set("nonce", newSecret()) }},
 		{LogoutWrongAud, func() { c.set("aud", "another-client") }},
-		{LogoutWrongIss, func() { c.set("iss", p.foreign()) }},
+		{LogoutWrongIss, func() { c.set("iss", p.foreignURL()) }},
 		{LogoutNoJTI, func() { c.remove("jti") }},
 		{LogoutSameJTI, func() { c.set("jti", "always-the-same") }},
 		{LogoutOld, func() { c.set("iat", p.now().Add(-time.Hour).Unix()) }},
@@ -154,7 +154,7 @@ func (p *Provider) wrongLogout(c *claims) {
 		{LogoutEventText, func() { c.set("events", map[string]any{logoutEvent: "yes"}) }},
 	}
 	for _, f := range faults {
-		if p.fails(f.fault) {
+		if p.shouldInject(f.fault) {
 			f.apply()
 		}
 	}
@@ -210,8 +210,8 @@ func (p *Provider) RevocationToken(clientID, endpoint string) (string, error) {
 		{"nbf", now.Add(-tokenLifetime).Unix()},
 		{"iat", now.Unix()},
 	}
-	p.wrong(&c, clientID)
-	p.wrongLogout(&c)
+	p.applyClaimFaults(&c, clientID)
+	p.applyLogoutFaults(&c)
 	return p.sign("global-token-revocation+jwt", c)
 }
 

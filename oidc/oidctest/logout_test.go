@@ -13,7 +13,7 @@ import (
 )
 
 func TestEndSession(t *testing.T) {
-	rp := newParty(t, oidctest.Config{})
+	rp := newRelyingParty(t, oidctest.Config{})
 	received := make(chan string, 4)
 	other := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		received <- r.PostFormValue("logout_token")
@@ -22,7 +22,7 @@ func TestEndSession(t *testing.T) {
 	rp.idp.SetClient(oidctest.Client{ID: "other", BackchannelLogoutURI: other.URL})
 
 	b := oidctest.NewBrowser(nil)
-	if status, _ := rp.walk(b, ada.Password); status != 200 {
+	if status, _ := rp.signInWith(b, ada.Password); status != 200 {
 		t.Fatalf("sign-in %d", status)
 	}
 	// The same browser signs in to the other client, which will be told.
@@ -42,11 +42,11 @@ func TestEndSession(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			_, trail, err := b.SignIn(t.Context(), rp.idp.Issuer()+"/logout?"+tt.q.Encode(), "", "")
+			_, visited, err := b.SignIn(t.Context(), rp.idp.Issuer()+"/logout?"+tt.q.Encode(), "", "")
 			if err != nil {
 				t.Fatal(err)
 			}
-			if last := trail[len(trail)-1]; !strings.Contains(last, tt.want) {
+			if last := visited[len(visited)-1]; !strings.Contains(last, tt.want) {
 				t.Errorf("ended at %s", last)
 			}
 		})
@@ -57,18 +57,18 @@ func TestEndSession(t *testing.T) {
 	if err != nil || logout.Subject != ada.Subject {
 		t.Errorf("logout token %+v, %v", logout, err)
 	}
-	if status, _ := rp.walk(b, "wrong"); status != 401 {
+	if status, _ := rp.signInWith(b, "wrong"); status != 401 {
 		t.Errorf("session outlives logout: %d", status)
 	}
 }
 
 func TestBackchannelLogout(t *testing.T) {
-	rp := newParty(t, oidctest.Config{})
+	rp := newRelyingParty(t, oidctest.Config{})
 	verifier := rp.provider.Verifier(&oidc.Config{ClientID: "app"})
 	seen := map[string]bool{}
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		raw := r.PostFormValue("logout_token")
-		header, payload := parts(t, raw)
+		header, payload := splitToken(t, raw)
 		logout, err := verifier.VerifyLogout(r.Context(), raw)
 		old := strings.Contains(payload, `"old":`)
 		if err != nil || header["typ"] != "logout+jwt" || old || seen[logout.TokenID] || !strings.Contains(payload, `"sid":"sid-1"`) {

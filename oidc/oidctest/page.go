@@ -49,11 +49,11 @@ button{width:100%;margin-top:1rem;padding:.6rem;font:inherit;border:0;border-rad
 // field is a hidden field of the form_post page.
 type field struct{ Name, Value string }
 
-func (p *Provider) showLogin(w http.ResponseWriter, status int, a authRequest, problem string) {
-	var people []User
+func (p *Provider) renderLogin(w http.ResponseWriter, status int, a authRequest, problem string) {
+	var users []User
 	if p.demo {
 		p.mu.Lock()
-		people = slices.Clone(p.users)
+		users = slices.Clone(p.users)
 		p.mu.Unlock()
 	}
 	p.render(w, status, "login", map[string]any{
@@ -61,15 +61,15 @@ func (p *Provider) showLogin(w http.ResponseWriter, status int, a authRequest, p
 		"Error":  problem,
 		"Action": p.base + "/login?" + a.query.Encode(),
 		"Hint":   a.hint,
-		"People": people,
+		"People": users,
 	})
 }
 
-func (p *Provider) showError(w http.ResponseWriter, text string) {
+func (p *Provider) renderError(w http.ResponseWriter, text string) {
 	p.render(w, http.StatusBadRequest, "message", map[string]any{"Title": "Request refused", "Text": text})
 }
 
-func (p *Provider) showFormPost(w http.ResponseWriter, action string, params url.Values) {
+func (p *Provider) renderFormPost(w http.ResponseWriter, action string, params url.Values) {
 	var fields []field
 	for name, values := range params {
 		for _, v := range values {

@@ -96,19 +96,19 @@ type Provider struct {
 	closing  chan struct{} // releases hanging answers
 	served   chan struct{}
 
-	mu        sync.Mutex
-	algorithm jose.SignatureAlgorithm // guarded by mu, as all below
-	announced []jose.SignatureAlgorithm
-	caching   map[Endpoint]string // Cache-Control, where it is not no-store
-	keys      map[keyName]*signingKey
-	users     []User
-	clients   map[string]Client
-	codes     map[string]grant
-	access    map[string]grant
-	sessions  map[string]*session
-	assertion map[string]bool // jti of client assertions seen
-	script    Faults
-	requests  []Request
+	mu             sync.Mutex
+	algorithm      jose.SignatureAlgorithm // guarded by mu, as all below
+	advertised     []jose.SignatureAlgorithm
+	caching        map[Endpoint]string // Cache-Control, where it is not no-store
+	keys           map[keyName]*signingKey
+	users          []User
+	clients        map[string]Client
+	codes          map[string]grant
+	access         map[string]grant
+	sessions       map[string]*session
+	usedAssertions map[string]bool // jti of client assertions seen
+	script         Faults
+	requests       []Request
 }
 
 // session is a signed-in browser.
@@ -130,7 +130,7 @@ func New(cfg Config) (*Provider, error) {
 	if cfg.Algorithm == "" {
 		cfg.Algorithm = jose.ES256
 	}
-	if !loopbackAddress(cfg.Addr) {
+	if !isLoopbackAddress(cfg.Addr) {
 		return nil, fmt.Errorf("%w: %q", ErrNotLoopback, cfg.Addr)
 	}
 	if cfg.Outbound == nil {
@@ -145,27 +145,27 @@ func New(cfg Config) (*Provider, error) {
 		return nil, fmt.Errorf("start test provider: %w", err)
 	}
 	p := &Provider{
-		demo:      cfg.Demo,
-		now:       cfg.Now,
-		listener:  listener,
-		outbound:  cfg.Outbound,
-		pages:     parsed,
-		closing:   make(chan struct{}),
-		served:    make(chan struct{}),
-		algorithm: cfg.Algorithm,
-		caching:   map[Endpoint]string{},
-		keys:      map[keyName]*signingKey{},
-		users:     slices.Clone(cfg.Users),
-		clients:   map[string]Client{},
-		codes:     map[string]grant{},
-		access:    map[string]grant{},
-		sessions:  map[string]*session{},
-		assertion: map[string]bool{},
+		demo:           cfg.Demo,
+		now:            cfg.Now,
+		listener:       listener,
+		outbound:       cfg.Outbound,
+		pages:          parsed,
+		closing:        make(chan struct{}),
+		served:         make(chan struct{}),
+		algorithm:      cfg.Algorithm,
+		caching:        map[Endpoint]string{},
+		keys:           map[keyName]*signingKey{},
+		users:          slices.Clone(cfg.Users),
+		clients:        map[string]Client{},
+		codes:          map[string]grant{},
+		access:         map[string]grant{},
+		sessions:       map[string]*session{},
+		usedAssertions: map[string]bool{},
 	}
 	for _, c := range cfg.Clients {
 		p.clients[c.ID] = c
 	}
-	if err := p.place(cfg); err != nil {
+	if err := p.initIssuer(cfg); err != nil {
 		_ = listener.Close()
 		return nil, err
 	}
@@ -177,8 +177,8 @@ func New(cfg Config) (*Provider, error) {
 	return p, nil
 }
 
-// place fixes the issuer and what follows from it.
-func (p *Provider) place(cfg Config) error {
+// initIssuer fixes the issuer and what follows from it.
+func (p *Provider) initIssuer(cfg Config) error {
 	scheme := "http"
 	if cfg.TLS != nil {
 		scheme = "https"
@@ -217,7 +217,7 @@ func (p *Provider) routes() http.Handler {
 	mux := http.NewServeMux()
 	handle := func(method, path string, endpoint Endpoint, h http.HandlerFunc) {
 		mux.HandleFunc(method+" "+prefix+path, func(w http.ResponseWriter, r *http.Request) {
-			p.note(endpoint, r)
+			p.recordRequest(endpoint, r)
 			w.Header().Set("Cache-Control", p.cacheControl(endpoint))
 			w.Header().Set("Date", p.now().UTC().Format(http.TimeFormat))
 			h(w, r)
@@ -311,7 +311,7 @@ func (p *Provider) ResetRequests() {
 	p.requests = nil
 }
 
-func (p *Provider) note(endpoint Endpoint, r *http.Request) {
+func (p *Provider) recordRequest(endpoint Endpoint, r *http.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.requests) < maxRequests {
@@ -326,7 +326,7 @@ func (p *Provider) client(id string) (Client, bool) {
 	return c, ok
 }
 
-func (p *Provider) user(match func(User) bool) (User, bool) {
+func (p *Provider) findUser(match func(User) bool) (User, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, u := range p.users {
@@ -364,12 +364,12 @@ func portOf(addr net.Addr) string {
 	return port
 }
 
-func loopbackAddress(addr string) bool {
+func isLoopbackAddress(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
-	return err == nil && loopbackHost(host)
+	return err == nil && isLoopbackHost(host)
 }
 
-func loopbackHost(host string) bool {
+func isLoopbackHost(host string) bool {
 	if host == "localhost" || strings.HasSuffix(host, ".localhost") {
 		return true
 	}
@@ -377,8 +377,8 @@ func loopbackHost(host string) bool {
 	return ip != nil && ip.IsLoopback()
 }
 
-// allowedURI applies a client's exact list, or loopback when it is empty.
-func allowedURI(list []string, uri string) bool {
+// isAllowedURI applies a client's exact list, or loopback when it is empty.
+func isAllowedURI(list []string, uri string) bool {
 	if len(list) > 0 {
 		return slices.Contains(list, uri)
 	}
@@ -386,5 +386,5 @@ func allowedURI(list []string, uri string) bool {
 	if err != nil || u.Fragment != "" || (u.Scheme != "http" && u.Scheme != "https") {
 		return false
 	}
-	return loopbackHost(u.Hostname())
+	return isLoopbackHost(u.Hostname())
 }

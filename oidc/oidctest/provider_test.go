@@ -24,8 +24,8 @@ var ada = oidctest.User{
 	Password: "correct horse", Claims: map[string]any{"department": "analysis"},
 }
 
-// party is a relying party on loopback built from go-oidc.
-type party struct {
+// relyingParty is a relying party on loopback built from go-oidc.
+type relyingParty struct {
 	t        *testing.T
 	idp      *oidctest.Provider
 	server   *httptest.Server
@@ -40,7 +40,7 @@ type party struct {
 	form  url.Values // last callback
 }
 
-func start(t *testing.T, cfg oidctest.Config) *oidctest.Provider {
+func startProvider(t *testing.T, cfg oidctest.Config) *oidctest.Provider {
 	t.Helper()
 	p, err := oidctest.New(cfg)
 	if err != nil {
@@ -50,12 +50,12 @@ func start(t *testing.T, cfg oidctest.Config) *oidctest.Provider {
 	return p
 }
 
-// newParty starts a provider with ada and a client, and a party that uses it.
-func newParty(t *testing.T, cfg oidctest.Config) *party {
+// newRelyingParty starts a provider with ada and a client, and a party that uses it.
+func newRelyingParty(t *testing.T, cfg oidctest.Config) *relyingParty {
 	t.Helper()
 	cfg.Users = append(cfg.Users, ada)
 	cfg.Clients = append(cfg.Clients, oidctest.Client{ID: "app", Secret: "s3cret +/%"})
-	rp := &party{t: t, idp: start(t, cfg), nonce: "n-1", verifier: oauth2.GenerateVerifier()}
+	rp := &relyingParty{t: t, idp: startProvider(t, cfg), nonce: "n-1", verifier: oauth2.GenerateVerifier()}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/start", rp.start)
 	mux.HandleFunc("/callback", rp.callback)
@@ -75,12 +75,12 @@ func newParty(t *testing.T, cfg oidctest.Config) *party {
 	return rp
 }
 
-func (rp *party) start(w http.ResponseWriter, r *http.Request) {
+func (rp *relyingParty) start(w http.ResponseWriter, r *http.Request) {
 	opts := append([]oauth2.AuthCodeOption{oidc.Nonce(rp.nonce), oauth2.S256ChallengeOption(rp.verifier)}, rp.extra...)
 	http.Redirect(w, r, rp.config.AuthCodeURL("state-1", opts...), http.StatusSeeOther)
 }
 
-func (rp *party) callback(w http.ResponseWriter, r *http.Request) {
+func (rp *relyingParty) callback(w http.ResponseWriter, r *http.Request) {
 	r.ParseForm()
 	rp.form = r.Form
 	if code := r.Form.Get("error"); code != "" {
@@ -112,16 +112,16 @@ func (rp *party) callback(w http.ResponseWriter, r *http.Request) {
 }
 
 // signIn walks a fresh browser through and returns status and body.
-func (rp *party) signIn() (int, string) {
+func (rp *relyingParty) signIn() (int, string) {
 	rp.t.Helper()
-	return rp.walk(oidctest.NewBrowser(nil), ada.Password)
+	return rp.signInWith(oidctest.NewBrowser(nil), ada.Password)
 }
 
-func (rp *party) walk(b *oidctest.Browser, password string) (int, string) {
+func (rp *relyingParty) signInWith(b *oidctest.Browser, password string) (int, string) {
 	rp.t.Helper()
-	resp, trail, err := b.SignIn(rp.t.Context(), rp.server.URL+"/start", ada.Email, password)
+	resp, visited, err := b.SignIn(rp.t.Context(), rp.server.URL+"/start", ada.Email, password)
 	if err != nil {
-		rp.t.Fatalf("sign in: %v (trail %q)", err, trail)
+		rp.t.Fatalf("sign in: %v (trail %q)", err, visited)
 	}
 	body, _ := io.ReadAll(resp.Body)
 	return resp.StatusCode, string(body)
@@ -144,7 +144,7 @@ func TestSignIn(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			rp := newParty(t, tt.cfg)
+			rp := newRelyingParty(t, tt.cfg)
 			if tt.mode != "" {
 				rp.extra = append(rp.extra, oauth2.SetAuthURLParam("response_mode", tt.mode))
 			}
@@ -170,8 +170,8 @@ func TestSignIn(t *testing.T) {
 }
 
 func TestSignIn_wrongPassword(t *testing.T) {
-	rp := newParty(t, oidctest.Config{})
-	status, body := rp.walk(oidctest.NewBrowser(nil), "wrong")
+	rp := newRelyingParty(t, oidctest.Config{})
+	status, body := rp.signInWith(oidctest.NewBrowser(nil), "wrong")
 	if status != http.StatusUnauthorized || !strings.Contains(body, "is wrong") || !strings.Contains(body, `value="ada@acme.example"`) {
 		t.Errorf("answer %d %s", status, body)
 	}
@@ -181,51 +181,51 @@ func TestSignIn_wrongPassword(t *testing.T) {
 }
 
 func TestSession(t *testing.T) {
-	rp := newParty(t, oidctest.Config{})
+	rp := newRelyingParty(t, oidctest.Config{})
 	b := oidctest.NewBrowser(nil)
 
 	rp.extra = []oauth2.AuthCodeOption{oauth2.SetAuthURLParam("prompt", "none")}
-	if status, body := rp.walk(b, ""); status != 403 || !strings.Contains(body, "login_required") {
+	if status, body := rp.signInWith(b, ""); status != 403 || !strings.Contains(body, "login_required") {
 		t.Errorf("no session, prompt none: %d %s", status, body)
 	}
 	rp.extra = nil
-	if status, _ := rp.walk(b, ada.Password); status != 200 {
+	if status, _ := rp.signInWith(b, ada.Password); status != 200 {
 		t.Fatalf("sign-in: %d", status)
 	}
-	if status, _ := rp.walk(b, ""); status != 200 {
+	if status, _ := rp.signInWith(b, ""); status != 200 {
 		t.Errorf("session is not used: %d", status)
 	}
 	rp.extra = []oauth2.AuthCodeOption{oauth2.SetAuthURLParam("prompt", "none")}
-	if status, _ := rp.walk(b, ""); status != 200 {
+	if status, _ := rp.signInWith(b, ""); status != 200 {
 		t.Errorf("session, prompt none: %d", status)
 	}
 	rp.extra = []oauth2.AuthCodeOption{oauth2.SetAuthURLParam("prompt", "login")}
-	if status, _ := rp.walk(b, "wrong"); status != 401 {
+	if status, _ := rp.signInWith(b, "wrong"); status != 401 {
 		t.Errorf("prompt login does not ask: %d", status)
 	}
 	rp.idp.RemoveUser(ada.Subject)
 	rp.extra = nil
-	if status, _ := rp.walk(b, ada.Password); status != 401 {
+	if status, _ := rp.signInWith(b, ada.Password); status != 401 {
 		t.Errorf("removed user: %d", status)
 	}
 }
 
 func TestMaxAge(t *testing.T) {
 	now := time.Now()
-	rp := newParty(t, oidctest.Config{Now: func() time.Time { return now }})
+	rp := newRelyingParty(t, oidctest.Config{Now: func() time.Time { return now }})
 	b := oidctest.NewBrowser(nil)
-	if status, body := rp.walk(b, ada.Password); status != 200 {
+	if status, body := rp.signInWith(b, ada.Password); status != 200 {
 		t.Fatalf("sign-in: %d %s", status, body)
 	}
 	now = now.Add(61 * time.Second)
 	rp.extra = []oauth2.AuthCodeOption{oauth2.SetAuthURLParam("max_age", "60")}
-	if status, _ := rp.walk(b, "wrong"); status != 401 {
+	if status, _ := rp.signInWith(b, "wrong"); status != 401 {
 		t.Errorf("old session passes max_age: %d", status)
 	}
 }
 
 func TestDemoPage(t *testing.T) {
-	rp := newParty(t, oidctest.Config{Demo: true, Users: []oidctest.User{{Subject: "sub-eve", Email: "eve@acme.example", Name: "<b>Eve</b>"}}})
+	rp := newRelyingParty(t, oidctest.Config{Demo: true, Users: []oidctest.User{{Subject: "sub-eve", Email: "eve@acme.example", Name: "<b>Eve</b>"}}})
 	q := url.Values{
 		"client_id": {"app"}, "redirect_uri": {rp.server.URL + "/callback"}, "response_type": {"code"},
 		"scope": {"openid"}, "state": {"s"}, "login_hint": {`x"@acme.example`},
@@ -244,25 +244,25 @@ func TestDemoPage(t *testing.T) {
 	login := strings.Replace(rp.config.Endpoint.AuthURL, "/authorize", "/login", 1) + "?" + q.Encode()
 	req, _ := http.NewRequestWithContext(t.Context(), "POST", login, strings.NewReader("as=sub-eve"))
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	answer, err := oidctest.NewBrowser(nil).Do(req)
+	loginResp, err := oidctest.NewBrowser(nil).Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if answer.StatusCode != 303 || !strings.Contains(answer.Header.Get("Location"), "code=") {
-		t.Errorf("one click: %d %s", answer.StatusCode, answer.Header.Get("Location"))
+	if loginResp.StatusCode != 303 || !strings.Contains(loginResp.Header.Get("Location"), "code=") {
+		t.Errorf("one click: %d %s", loginResp.StatusCode, loginResp.Header.Get("Location"))
 	}
 }
 
-func TestAuthorize_refusals(t *testing.T) {
-	p := start(t, oidctest.Config{Clients: []oidctest.Client{
+func TestAuthorize_rejectsInvalidRequests(t *testing.T) {
+	p := startProvider(t, oidctest.Config{Clients: []oidctest.Client{
 		{ID: "any"}, {ID: "exact", RedirectURIs: []string{"https://app.example/cb"}},
 	}})
-	good := url.Values{"client_id": {"any"}, "redirect_uri": {"http://localhost:1/cb"}, "response_type": {"code"}, "scope": {"openid"}}
+	valid := url.Values{"client_id": {"any"}, "redirect_uri": {"http://localhost:1/cb"}, "response_type": {"code"}, "scope": {"openid"}}
 	tests := []struct {
-		name  string
-		set   map[string]string
-		shown int    // page status, when nothing is sent back
-		code  string // error sent back
+		name   string
+		set    map[string]string
+		status int    // page status, when nothing is sent back
+		code   string // error sent back
 	}{
 		{"unknown client", map[string]string{"client_id": "other"}, 400, ""},
 		{"foreign redirect", map[string]string{"redirect_uri": "https://evil.example/cb"}, 400, ""},
@@ -276,7 +276,7 @@ func TestAuthorize_refusals(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			q := url.Values{}
-			for k, v := range good {
+			for k, v := range valid {
 				q[k] = v
 			}
 			for k, v := range tt.set {
@@ -288,8 +288,8 @@ func TestAuthorize_refusals(t *testing.T) {
 				t.Fatal(err)
 			}
 			location, _ := url.Parse(resp.Header.Get("Location"))
-			if tt.shown != 0 && resp.StatusCode != tt.shown {
-				t.Errorf("status %d, want %d", resp.StatusCode, tt.shown)
+			if tt.status != 0 && resp.StatusCode != tt.status {
+				t.Errorf("status %d, want %d", resp.StatusCode, tt.status)
 			}
 			if got := location.Query().Get("error"); got != tt.code {
 				t.Errorf("error %q, want %q", got, tt.code)
@@ -298,8 +298,8 @@ func TestAuthorize_refusals(t *testing.T) {
 	}
 }
 
-func TestToken_refusals(t *testing.T) {
-	rp := newParty(t, oidctest.Config{})
+func TestToken_rejectsInvalidRequests(t *testing.T) {
+	rp := newRelyingParty(t, oidctest.Config{})
 	tests := []struct {
 		name   string
 		change func(form url.Values, req *http.Request)
@@ -323,7 +323,7 @@ func TestToken_refusals(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			form := url.Values{
-				"grant_type": {"authorization_code"}, "code": {rp.code(t)},
+				"grant_type": {"authorization_code"}, "code": {rp.authorizationCode(t)},
 				"redirect_uri": {rp.config.RedirectURL}, "code_verifier": {rp.verifier},
 			}
 			req, _ := http.NewRequestWithContext(t.Context(), "POST", rp.config.Endpoint.TokenURL, nil)
@@ -336,13 +336,13 @@ func TestToken_refusals(t *testing.T) {
 		})
 	}
 	t.Run("replay", func(t *testing.T) {
-		code := rp.code(t)
+		code := rp.authorizationCode(t)
 		if _, err := rp.config.Exchange(t.Context(), code, oauth2.VerifierOption(rp.verifier)); err != nil {
 			t.Fatal(err)
 		}
-		var refused *oauth2.RetrieveError
+		var retrieveErr *oauth2.RetrieveError
 		_, err := rp.config.Exchange(t.Context(), code, oauth2.VerifierOption(rp.verifier))
-		if !errors.As(err, &refused) || refused.ErrorCode != "invalid_grant" {
+		if !errors.As(err, &retrieveErr) || retrieveErr.ErrorCode != "invalid_grant" {
 			t.Errorf("replayed code: %v", err)
 		}
 	})
@@ -350,16 +350,16 @@ func TestToken_refusals(t *testing.T) {
 
 func TestCodeExpires(t *testing.T) {
 	now := time.Now()
-	rp := newParty(t, oidctest.Config{Now: func() time.Time { return now }})
-	code := rp.code(t)
+	rp := newRelyingParty(t, oidctest.Config{Now: func() time.Time { return now }})
+	code := rp.authorizationCode(t)
 	now = now.Add(61 * time.Second)
 	if _, err := rp.config.Exchange(t.Context(), code, oauth2.VerifierOption(rp.verifier)); err == nil {
 		t.Error("code accepted after 61 s")
 	}
 }
 
-// code signs in and stops before the callback.
-func (rp *party) code(t *testing.T) string {
+// authorizationCode signs in and stops before the callback.
+func (rp *relyingParty) authorizationCode(t *testing.T) string {
 	t.Helper()
 	var code string
 	b := oidctest.NewBrowser(nil)
@@ -387,7 +387,7 @@ func post(t *testing.T, req *http.Request, form url.Values) int {
 }
 
 func TestRotate(t *testing.T) {
-	rp := newParty(t, oidctest.Config{})
+	rp := newRelyingParty(t, oidctest.Config{})
 	if status, body := rp.signIn(); status != 200 {
 		t.Fatalf("before: %d %s", status, body)
 	}
@@ -405,7 +405,7 @@ func TestRotate(t *testing.T) {
 }
 
 func TestPrivateKeyJWT(t *testing.T) {
-	rp := newParty(t, oidctest.Config{})
+	rp := newRelyingParty(t, oidctest.Config{})
 	key := newECKey(t)
 	public := &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public(), KeyID: "k1", Algorithm: "ES256", Use: "sig"}}}
 	keysURL := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { json.NewEncoder(w).Encode(public) }))
@@ -442,7 +442,7 @@ func TestPrivateKeyJWT(t *testing.T) {
 					"exp": time.Now().Add(time.Minute).Unix(),
 				}
 				c[tt.claim] = tt.value
-				_, err := rp.config.Exchange(t.Context(), rp.code(t), oauth2.VerifierOption(rp.verifier),
+				_, err := rp.config.Exchange(t.Context(), rp.authorizationCode(t), oauth2.VerifierOption(rp.verifier),
 					oauth2.SetAuthURLParam("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"),
 					oauth2.SetAuthURLParam("client_assertion", signES256(t, key, c)))
 				if (err == nil) != tt.ok {
@@ -462,7 +462,7 @@ func TestNew_loopbackOnly(t *testing.T) {
 }
 
 func TestRequests(t *testing.T) {
-	rp := newParty(t, oidctest.Config{})
+	rp := newRelyingParty(t, oidctest.Config{})
 	rp.signIn()
 	for _, r := range rp.idp.Requests() {
 		if strings.Contains(r.Path, "?") {
@@ -475,7 +475,7 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-func TestCloseReleasesHangingAnswers(t *testing.T) {
+func TestClose_unblocksHangingRequests(t *testing.T) {
 	p, err := oidctest.New(oidctest.Config{})
 	if err != nil {
 		t.Fatal(err)

@@ -15,73 +15,73 @@ import (
 )
 
 func (p *Provider) token(w http.ResponseWriter, r *http.Request) {
-	if p.tokenFault(w, r) {
+	if p.injectTokenFault(w, r) {
 		return
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, 64<<10)
 	if err := r.ParseForm(); err != nil {
-		oauthError(w, http.StatusBadRequest, "invalid_request", "")
+		writeOAuthError(w, http.StatusBadRequest, "invalid_request", "")
 		return
 	}
 	client, ok := p.authenticateClient(r)
 	if !ok {
-		if p.fails(CodeBurnt) {
+		if p.shouldInject(CodeBurned) {
 			p.mu.Lock()
 			delete(p.codes, r.PostForm.Get("code"))
 			p.mu.Unlock()
 		}
 		w.Header().Set("WWW-Authenticate", `Basic realm="token"`)
-		oauthError(w, http.StatusUnauthorized, "invalid_client", "")
+		writeOAuthError(w, http.StatusUnauthorized, "invalid_client", "")
 		return
 	}
 	if r.PostForm.Get("grant_type") != "authorization_code" {
-		oauthError(w, http.StatusBadRequest, "unsupported_grant_type", "")
+		writeOAuthError(w, http.StatusBadRequest, "unsupported_grant_type", "")
 		return
 	}
 	code := r.PostForm.Get("code")
 	g, ok := p.redeem(code, client.ID, r.PostForm)
 	if !ok {
-		oauthError(w, http.StatusBadRequest, "invalid_grant", "")
+		writeOAuthError(w, http.StatusBadRequest, "invalid_grant", "")
 		return
 	}
 	access := newSecret()
 	idToken, err := p.idToken(g, access, code)
 	if err != nil {
-		oauthError(w, http.StatusBadRequest, "invalid_grant", "")
+		writeOAuthError(w, http.StatusBadRequest, "invalid_grant", "")
 		return
 	}
 	g.expires = p.now().Add(tokenLifetime)
 	p.mu.Lock()
 	p.access[access] = g
 	p.mu.Unlock()
-	answer := map[string]any{
+	resp := map[string]any{
 		"access_token": access,
 		"token_type":   "Bearer",
 		"expires_in":   int(tokenLifetime.Seconds()),
 		"id_token":     idToken,
 		"scope":        strings.Join(g.scopes, " "),
 	}
-	if p.fails(TokenNoIDToken) {
-		delete(answer, "id_token")
+	if p.shouldInject(TokenNoIDToken) {
+		delete(resp, "id_token")
 	}
-	writeJSON(w, http.StatusOK, answer)
+	writeJSON(w, http.StatusOK, resp)
 }
 
-// tokenFault answers in a scripted way, if there is one.
-func (p *Provider) tokenFault(w http.ResponseWriter, r *http.Request) bool {
+// injectTokenFault answers in a scripted way, if there is one.
+func (p *Provider) injectTokenFault(w http.ResponseWriter, r *http.Request) bool {
 	switch {
-	case p.fails(TokenError):
-		oauthError(w, http.StatusBadRequest, "invalid_grant", "<h1>call +1 555 0100</h1>")
-	case p.fails(TokenClient):
-		oauthError(w, http.StatusUnauthorized, "invalid_client", "")
-	case p.fails(TokenHang):
+	case p.shouldInject(TokenError):
+		writeOAuthError(w, http.StatusBadRequest, "invalid_grant", "<h1>call +1 555 0100</h1>")
+	case p.shouldInject(TokenClient):
+		writeOAuthError(w, http.StatusUnauthorized, "invalid_client", "")
+	case p.shouldInject(TokenHang):
 		_, _ = io.Copy(io.Discard, io.LimitReader(r.Body, 64<<10)) // so that the client's departure is noticed
 		p.hang(r.Context())
-	case p.fails(TokenFails):
+	case p.shouldInject(TokenFails):
 		http.Error(w, "scripted failure", http.StatusInternalServerError)
-	case p.fails(TokenRedirect):
-		http.Redirect(w, r, p.foreign(), http.StatusTemporaryRedirect)
-	case p.fails(TokenHuge):
+	case p.shouldInject(TokenRedirect):
+		http.Redirect(w, r, p.foreignURL(), http.StatusTemporaryRedirect)
+	case p.shouldInject(TokenHuge):
 		writeHuge(w)
 	default:
 		return false
@@ -92,7 +92,7 @@ func (p *Provider) tokenFault(w http.ResponseWriter, r *http.Request) bool {
 // redeem uses up a code and checks what it is bound to (RFC 6749 section
 // 4.1.3, RFC 7636 section 4.6). A wrong attempt uses the code up as well.
 func (p *Provider) redeem(code, client string, form url.Values) (grant, bool) {
-	reusable := p.fails(CodeReusable)
+	reusable := p.shouldInject(CodeReusable)
 	p.mu.Lock()
 	g, ok := p.codes[code]
 	if !reusable {
@@ -104,7 +104,7 @@ func (p *Provider) redeem(code, client string, form url.Values) (grant, bool) {
 		return grant{}, false
 	case g.client != client, g.redirectURI != form.Get("redirect_uri"):
 		return grant{}, false
-	case p.fails(PKCEIgnored):
+	case p.shouldInject(PKCEIgnored):
 		return g, true
 	}
 	verifier := form.Get("code_verifier")
@@ -179,24 +179,24 @@ func (p *Provider) clientByAssertion(kind, assertion string) (Client, bool) {
 		return Client{}, false
 	}
 	client, ok := p.client(c.Subject)
-	if !ok || !p.forUs(c.Audience) || p.now().Unix() >= c.Expires {
+	if !ok || !p.isValidAudience(c.Audience) || p.now().Unix() >= c.Expires {
 		return Client{}, false
 	}
 	keys, err := p.clientKeys(client)
-	if err != nil || !verifies(signed, keys) {
+	if err != nil || !hasValidSignature(signed, keys) {
 		return Client{}, false
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.assertion[c.ID] {
+	if p.usedAssertions[c.ID] {
 		return Client{}, false
 	}
-	p.assertion[c.ID] = true
+	p.usedAssertions[c.ID] = true
 	return client, true
 }
 
-// forUs accepts the issuer or the token endpoint, as string or only member.
-func (p *Provider) forUs(audience json.RawMessage) bool {
+// isValidAudience accepts the issuer or the token endpoint, as string or only member.
+func (p *Provider) isValidAudience(audience json.RawMessage) bool {
 	var one string
 	var many []string
 	if json.Unmarshal(audience, &one) != nil {
@@ -227,17 +227,17 @@ func (p *Provider) clientKeys(c Client) (jose.JSONWebKeySet, error) {
 	return set, nil
 }
 
-func verifies(signed *jose.JSONWebSignature, set jose.JSONWebKeySet) bool {
+func hasValidSignature(signed *jose.JSONWebSignature, set jose.JSONWebKeySet) bool {
 	return slices.ContainsFunc(set.Keys, func(k jose.JSONWebKey) bool {
 		_, err := signed.Verify(k.Key)
 		return err == nil
 	})
 }
 
-func oauthError(w http.ResponseWriter, status int, code, description string) {
-	answer := map[string]any{"error": code}
+func writeOAuthError(w http.ResponseWriter, status int, code, description string) {
+	resp := map[string]any{"error": code}
 	if description != "" {
-		answer["error_description"] = description
+		resp["error_description"] = description
 	}
-	writeJSON(w, status, answer)
+	writeJSON(w, status, resp)
 }

@@ -12,33 +12,33 @@ import (
 	"domicile/internal/egress"
 )
 
-// Trouble is the kind of a provider's failure.
-type Trouble uint8
+// ErrorKind is the kind of a provider's failure.
+type ErrorKind uint8
 
 // The troubles.
 const (
-	// Down is no response, or a temporary error.
-	Down Trouble = iota
-	// Unreadable is an unexpected response: a web page, an oversized body, another issuer's document.
-	Unreadable
-	// Refused is a rejection.
-	Refused
+	// Unavailable is no response, or a temporary error.
+	Unavailable ErrorKind = iota
+	// InvalidResponse is an unexpected response: a web page, an oversized body, another issuer's document.
+	InvalidResponse
+	// Rejected is a rejection.
+	Rejected
 )
 
 // Error describes an unusable response. Its text and measures contain none of the provider's text.
 type Error struct {
-	Trouble Trouble
-	Status  int    // 0: there was no answer
-	Media   string // type of the answer; empty: none, or no proper one
-	Bytes   int    // that were read
-	Code    string // with which a token endpoint refused (RFC 6749 §5.2): of the provider, as Words
-	Words   string // error_description: to be compared with what providers are known to say, never to be shown or logged
-	Cause   error
+	Kind        ErrorKind
+	Status      int    // 0: there was no answer
+	MediaType   string // type of the answer; empty: none, or no proper one
+	Bytes       int    // that were read
+	Code        string // with which a token endpoint refused (RFC 6749 §5.2): of the provider, as Words
+	Description string // error_description: to be compared with what providers are known to say, never to be shown or logged
+	Cause       error
 }
 
 // Error says what happened.
 func (e *Error) Error() string {
-	text := "the identity provider " + [...]string{"does not answer", "gave an answer that cannot be read", "refused"}[e.Trouble]
+	text := "the identity provider " + [...]string{"does not answer", "gave an answer that cannot be read", "refused"}[e.Kind]
 	if e.Cause != nil {
 		text += ": " + e.Cause.Error()
 	}
@@ -48,64 +48,64 @@ func (e *Error) Error() string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 
-// Measures describes the response in numbers, for logs and for the owner.
-func (e *Error) Measures() []slog.Attr {
+// LogAttrs describes the response in numbers, for logs and for the owner.
+func (e *Error) LogAttrs() []slog.Attr {
 	if e.Status == 0 {
 		return nil
 	}
-	measures := []slog.Attr{slog.Int("status", e.Status), slog.Int("bytes", e.Bytes)}
-	if e.Media != "" {
-		measures = append(measures, slog.String("content_type", e.Media))
+	attrs := []slog.Attr{slog.Int("status", e.Status), slog.Int("bytes", e.Bytes)}
+	if e.MediaType != "" {
+		attrs = append(attrs, slog.String("content_type", e.MediaType))
 	}
-	return measures
+	return attrs
 }
 
-// answer is what a provider answered, read to its end.
-type answer struct {
+// response is what a provider answered, read to its end.
+type response struct {
 	status int
 	header http.Header
 	body   []byte
 }
 
-// fail makes an error of an answer.
-func (a *answer) fail(trouble Trouble, cause error) *Error {
-	return &Error{Trouble: trouble, Status: a.status, Media: mediaOf(a.header), Bytes: len(a.body), Cause: cause}
+// toError makes an error of an answer.
+func (r *response) toError(kind ErrorKind, cause error) *Error {
+	return &Error{Kind: kind, Status: r.status, MediaType: parseMediaType(r.header), Bytes: len(r.body), Cause: cause}
 }
 
-// trouble classifies a status by whether a retry may help.
-func (a *answer) trouble(otherwise Trouble) Trouble {
+// errorKind classifies a status by whether a retry may help.
+func (r *response) errorKind(fallback ErrorKind) ErrorKind {
 	switch {
-	case a.status >= http.StatusInternalServerError, a.status == http.StatusTooManyRequests, a.status == http.StatusRequestTimeout:
-		return Down
+	case r.status >= http.StatusInternalServerError, r.status == http.StatusTooManyRequests, r.status == http.StatusRequestTimeout:
+		return Unavailable
 	default:
-		return otherwise
+		return fallback
 	}
 }
 
-// mark is what some programs put before UTF-8 text.
-var mark = []byte("\xef\xbb\xbf")
+// utf8BOM is what some programs put before UTF-8 text.
+var utf8BOM = []byte("\xef\xbb\xbf")
 
-// read reads a response, whatever its content type.
-func read(resp *http.Response) (*answer, error) {
+// readResponse reads a response, whatever its content type.
+func readResponse(resp *http.Response) (*response, error) {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
-	a := &answer{resp.StatusCode, resp.Header, bytes.TrimPrefix(body, mark)}
+	r := &response{resp.StatusCode, resp.Header, bytes.TrimPrefix(body, utf8BOM)}
 	switch {
 	case errors.Is(err, errTooLarge), errors.Is(err, egress.ErrTooLarge):
-		return nil, a.fail(Unreadable, err)
+		return nil, r.toError(InvalidResponse, err)
 	case err != nil:
-		return nil, a.fail(Down, err)
+		return nil, r.toError(Unavailable, err)
 	}
-	return a, nil
+	return r, nil
 }
 
-const maxMedia = 60
+const maxMediaTypeLen = 60
 
-// mediaOf returns the media type of an answer if it looks like one.
-func mediaOf(header http.Header) string {
+// parseMediaType returns the media type of an answer if it looks like one.
+func parseMediaType(header http.Header) string {
 	media, _, err := mime.ParseMediaType(header.Get("Content-Type"))
-	odd := func(r rune) bool { return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789/+-.", r) }
-	if err != nil || len(media) > maxMedia || strings.ContainsFunc(media, odd) {
+	invalid := func(r rune) bool { return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789/+-.", r) }
+	if err != nil || len(media) > maxMediaTypeLen || strings.ContainsFunc(media, invalid) {
 		return ""
 	}
 	return media

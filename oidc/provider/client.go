@@ -30,96 +30,98 @@ type Deps struct {
 // so connections of several organizations may share them. Safe for concurrent use.
 type Client struct {
 	fetch  *fetcher
-	shelf  *shelf
+	store  *ledgerStore
 	viewer state.Viewer
 	now    func() time.Time
 
-	mu   sync.Mutex
-	byID map[string]*Provider // by issuer; guarded by mu
+	mu       sync.Mutex
+	byIssuer map[string]*Provider // by issuer; guarded by mu
 }
 
 // New makes a Client.
 func New(deps Deps) *Client {
 	return &Client{
-		fetch: &fetcher{http: deps.HTTP, metrics: deps.Metrics, plain: deps.Dev},
-		shelf: newShelf(&deps), viewer: deps.Viewer, now: deps.Now, byID: make(map[string]*Provider),
+		fetch: &fetcher{http: deps.HTTP, metrics: deps.Metrics, allowHTTP: deps.Dev},
+		store: newLedgerStore(&deps), viewer: deps.Viewer, now: deps.Now, byIssuer: make(map[string]*Provider),
 	}
 }
 
 // Run keeps new documents in the ledger, until ctx ends.
-func (c *Client) Run(ctx context.Context) { c.shelf.run(ctx) }
+func (c *Client) Run(ctx context.Context) { c.store.run(ctx) }
 
 // Flush stores the waiting documents now.
-func (c *Client) Flush(ctx context.Context) { c.shelf.flush(ctx) }
+func (c *Client) Flush(ctx context.Context) { c.store.flush(ctx) }
 
-// Of returns the provider of an issuer.
-func (c *Client) Of(issuer string) *Provider {
+// Provider returns the provider of an issuer.
+func (c *Client) Provider(issuer string) *Provider {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	found, ok := c.byID[issuer]
+	p, ok := c.byIssuer[issuer]
 	if !ok {
-		c.makeRoom()
-		found = c.open(issuer)
-		c.byID[issuer] = found
+		c.evictIfFull()
+		p = c.newProvider(issuer)
+		c.byIssuer[issuer] = p
 	}
-	found.used = c.now()
-	return found
+	p.lastUsed = c.now()
+	return p
 }
 
-// makeRoom evicts the least recently used provider when there are too many.
-func (c *Client) makeRoom() {
-	if len(c.byID) < maxProviders {
+// evictIfFull evicts the least recently used provider when there are too many.
+func (c *Client) evictIfFull() {
+	if len(c.byIssuer) < maxProviders {
 		return
 	}
 	var oldest string
-	for issuer, candidate := range c.byID {
-		if oldest == "" || candidate.used.Before(c.byID[oldest].used) {
+	for issuer, candidate := range c.byIssuer {
+		if oldest == "" || candidate.lastUsed.Before(c.byIssuer[oldest].lastUsed) {
 			oldest = issuer
 		}
 	}
-	delete(c.byID, oldest)
+	delete(c.byIssuer, oldest)
 }
 
-func (c *Client) open(issuer string) *Provider {
-	opened := &Provider{slots: make(chan struct{}, maxConcurrency)}
-	opened.meta = newDocument(c.now, metadataFresh, metadataStale, source[*Metadata]{
+func (c *Client) newProvider(issuer string) *Provider {
+	p := &Provider{slots: make(chan struct{}, maxConcurrency)}
+	p.meta = newDocument(c.now, metadataTTL, metadataMaxAge, source[*Metadata]{
 		fetch: func(ctx context.Context) ([]byte, time.Duration, error) {
-			return c.document(ctx, opened, endpointDiscovery, directory.DiscoveryURL(issuer))
+			return c.fetchDocument(ctx, p, endpointDiscovery, directory.DiscoveryURL(issuer))
 		},
 		parse: func(text []byte) (*Metadata, error) { return c.fetch.parseMetadata(issuer, text) },
-		recall: func(ctx context.Context) kept {
-			return c.shelf.recall(ctx, shelfPlace{issuer, directory.ProviderMetadata})
+		load: func(ctx context.Context) rawDocument {
+			return c.store.load(ctx, documentKey{issuer, directory.ProviderMetadata})
 		},
-		keep: func(ctx context.Context, old, made kept) {
-			c.shelf.noteMoves(ctx, issuer, old, made)
-			c.shelf.keep(ctx, shelfPlace{issuer, directory.ProviderMetadata}, made)
+		save: func(ctx context.Context, old, latest rawDocument) {
+			c.store.logMovedEndpoints(ctx, issuer, old, latest)
+			c.store.enqueue(ctx, documentKey{issuer, directory.ProviderMetadata}, latest)
 		},
 	})
-	opened.keys = newDocument(c.now, keysFresh, keysStale, source[[]verificationKey]{
+	p.keys = newDocument(c.now, keysTTL, keysMaxAge, source[[]verificationKey]{
 		fetch: func(ctx context.Context) ([]byte, time.Duration, error) {
-			meta, err := opened.meta.get(ctx)
+			meta, err := p.meta.get(ctx)
 			if err != nil {
 				return nil, 0, err
 			}
-			return c.document(ctx, opened, endpointKeys, meta.KeysURL)
+			return c.fetchDocument(ctx, p, endpointKeys, meta.KeysURL)
 		},
-		parse:  parseKeys,
-		recall: func(ctx context.Context) kept { return c.shelf.recall(ctx, shelfPlace{issuer, directory.ProviderKeys}) },
-		keep: func(ctx context.Context, _, made kept) {
-			c.shelf.keep(ctx, shelfPlace{issuer, directory.ProviderKeys}, made)
+		parse: parseKeys,
+		load: func(ctx context.Context) rawDocument {
+			return c.store.load(ctx, documentKey{issuer, directory.ProviderKeys})
+		},
+		save: func(ctx context.Context, _, latest rawDocument) {
+			c.store.enqueue(ctx, documentKey{issuer, directory.ProviderKeys}, latest)
 		},
 	})
-	return opened
+	return p
 }
 
-// document fetches a discovery document or key set, and returns it with its cache lifetime.
-func (c *Client) document(ctx context.Context, of *Provider, e endpoint, address string) ([]byte, time.Duration, error) {
-	answer, err := c.fetch.get(ctx, e, address, "")
+// fetchDocument fetches a discovery document or key set, and returns it with its cache lifetime.
+func (c *Client) fetchDocument(ctx context.Context, p *Provider, e endpoint, address string) ([]byte, time.Duration, error) {
+	resp, err := c.fetch.get(ctx, e, address, "")
 	if err != nil {
 		return nil, 0, err
 	}
-	of.note(answer, c.now())
-	return answer.body, lifeOf(answer.header), nil
+	p.updateSkew(resp, c.now())
+	return resp.body, cacheLifetime(resp.header), nil
 }
 
 // ErrBusy: too many sign-ins wait for the provider already.
@@ -127,23 +129,25 @@ var ErrBusy = errors.New("too many wait for the identity provider")
 
 // Metadata returns the discovery document of an issuer. The error is ErrBusy, or why there is none.
 func (c *Client) Metadata(ctx context.Context, issuer string) (*Metadata, error) {
-	of := c.Of(issuer)
-	leave, ok := of.Enter()
+	p := c.Provider(issuer)
+	release, ok := p.TryAcquire()
 	if !ok {
 		return nil, ErrBusy
 	}
-	defer leave()
-	return of.meta.get(ctx)
+	defer release()
+	return p.meta.get(ctx)
 }
 
 // Userinfo returns the endpoint's response about the owner of an access token (Core §5.3), unverified. The error is an *Error.
 func (c *Client) Userinfo(ctx context.Context, meta *Metadata, accessToken string) ([]byte, error) {
-	answer, err := c.fetch.get(ctx, endpointUserinfo, meta.UserinfoEndpoint, accessToken)
+	resp, err := c.fetch.get(ctx, endpointUserinfo, meta.UserinfoEndpoint, accessToken)
 	if err != nil {
 		return nil, err
 	}
-	return answer.body, nil
+	return resp.body, nil
 }
 
-// Names reports whether an address is one that a provider may name as an endpoint.
-func (c *Client) Names(address string) bool { return c.fetch.endpointURL(address) == nil }
+// IsValidEndpoint reports whether an address is one that a provider may name as an endpoint.
+func (c *Client) IsValidEndpoint(address string) bool {
+	return c.fetch.validateEndpoint(address) == nil
+}

@@ -9,24 +9,24 @@ import (
 )
 
 const (
-	retryPause    = 30 * time.Second // between failed attempts of one kind, while an older copy can be used
-	failPause     = 5 * time.Second  // for how long a failure is cached if there is no usable copy
-	renewPatience = 3 * time.Second  // for a refresh while an older copy can be used: two tries of a packet
+	retryInterval = 30 * time.Second // between failed attempts of one kind, while an older copy can be used
+	failureTTL    = 5 * time.Second  // for how long a failure is cached if there is no usable copy
+	renewTimeout  = 3 * time.Second  // for a refresh while an older copy can be used: two tries of a packet
 )
 
 // source is where a document comes from, and where it is kept besides this node's memory.
 type source[T any] struct {
-	fetch  func(context.Context) (text []byte, life time.Duration, err error) // asks the provider
-	parse  func([]byte) (T, error)                                            // rejects invalid documents
-	recall func(context.Context) kept                                         // returns the ledger's copy
-	keep   func(context.Context, kept, kept)                                  // called with each new copy and the previous one; must not block
+	fetch func(context.Context) (text []byte, ttl time.Duration, err error) // asks the provider
+	parse func([]byte) (T, error)                                           // rejects invalid documents
+	load  func(context.Context) rawDocument                                 // returns the ledger's copy
+	save  func(context.Context, rawDocument, rawDocument)                   // called with each new copy and the previous one; must not block
 }
 
-// kept is a raw document; a zero time: none.
-type kept struct {
+// rawDocument is a raw document; a zero time: none.
+type rawDocument struct {
 	text    string
 	fetched time.Time
-	life    time.Duration // its cache lifetime according to the provider; 0: not given
+	ttl     time.Duration // its cache lifetime according to the provider; 0: not given
 }
 
 // document is a provider's document that is fetched on demand, by one caller at a time. While the provider is down, a stale copy is
@@ -34,200 +34,200 @@ type kept struct {
 // is cached only briefly, for the callers that waited for it.
 type document[T any] struct {
 	source[T]
-	now   func() time.Time
-	fresh time.Duration // how old a copy may be before it is renewed, where the provider did not say
-	stale time.Duration // how old a copy may be at all
+	now        func() time.Time
+	defaultTTL time.Duration // how old a copy may be before it is renewed, where the provider did not say
+	maxAge     time.Duration // how old a copy may be at all
 
-	turn chan struct{} // held by the one that fetches
+	fetchLock chan struct{} // held by the one that fetches
 
-	mu      sync.Mutex
-	copy    copied[T] // guarded by mu, as all below
-	failure error     // of the last attempt
-	failed  time.Time // the last attempt that failed
-	forced  time.Time // the last refresh that a caller forced although the copy was fresh
+	mu       sync.Mutex
+	current  parsedDocument[T] // guarded by mu, as all below
+	lastErr  error             // of the last attempt
+	failedAt time.Time         // the last attempt that failed
+	forcedAt time.Time         // the last refresh that a caller forced although the copy was fresh
 }
 
-// copied is a document that was read.
-type copied[T any] struct {
+// parsedDocument is a document that was read.
+type parsedDocument[T any] struct {
 	value T
-	kept
+	rawDocument
 }
 
-func newDocument[T any](now func() time.Time, fresh, stale time.Duration, from source[T]) *document[T] {
-	return &document[T]{source: from, now: now, fresh: fresh, stale: stale, turn: make(chan struct{}, 1)}
+func newDocument[T any](now func() time.Time, defaultTTL, maxAge time.Duration, src source[T]) *document[T] {
+	return &document[T]{source: src, now: now, defaultTTL: defaultTTL, maxAge: maxAge, fetchLock: make(chan struct{}, 1)}
 }
 
 // get returns a fresh copy, or a stale one if the provider is unreachable. The ledger's copy wins if it is newer, so that all nodes
 // learn when a provider withdraws a key.
 func (d *document[T]) get(ctx context.Context) (T, error) {
-	d.adopt(ctx)
-	held, usable := d.peek()
-	if usable && (d.isFresh(held.kept) || d.recently(&d.failed)) {
-		return held.value, nil
+	d.syncFromLedger(ctx)
+	cached, usable := d.peek()
+	if usable && (d.isFresh(cached.rawDocument) || d.withinRetryInterval(&d.failedAt)) {
+		return cached.value, nil
 	}
-	return d.renew(ctx, held.fetched, d.isFresh)
+	return d.renew(ctx, cached.fetched, d.isFresh)
 }
 
 // getNewer returns a newer copy than the one that a caller rejected. The provider is asked at most once in 30 seconds, however many
 // callers ask; in between they get the current copy.
 func (d *document[T]) getNewer(ctx context.Context) (T, error) {
-	held, _ := d.peek()
-	return d.renew(ctx, held.fetched, nil)
+	cached, _ := d.peek()
+	return d.renew(ctx, cached.fetched, nil)
 }
 
-// adopt takes over the ledger's copy where it is newer than this node's, and returns it; false where there is none. The provider
+// syncFromLedger takes over the ledger's copy where it is newer than this node's, and returns it; false where there is none. The provider
 // is not asked.
-func (d *document[T]) adopt(ctx context.Context) (T, bool) {
-	held, _ := d.peek()
-	left, ok := d.left(ctx, held.fetched)
+func (d *document[T]) syncFromLedger(ctx context.Context) (T, bool) {
+	cached, _ := d.peek()
+	stored, ok := d.loadNewer(ctx, cached.fetched)
 	if !ok {
-		var none T
-		return none, false
+		var zero T
+		return zero, false
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if left.fetched.After(d.copy.fetched) {
-		d.copy = left
+	if stored.fetched.After(d.current.fetched) {
+		d.current = stored
 	}
-	return left.value, true
+	return stored.value, true
 }
 
 // refresh fetches the document, unless this node's or the ledger's copy is younger than age, or has a cache lifetime beyond the next
 // run. Unlike the other methods, it returns an error if the provider does not respond, even if an older copy is usable.
-func (d *document[T]) refresh(ctx context.Context, age, turn time.Duration) error {
-	young := func(k kept) bool {
+func (d *document[T]) refresh(ctx context.Context, age, interval time.Duration) error {
+	recent := func(k rawDocument) bool {
 		limit := age
-		if k.life > 0 {
-			limit = k.life - turn
+		if k.ttl > 0 {
+			limit = k.ttl - interval
 		}
 		return d.now().Sub(k.fetched) < limit
 	}
-	held, usable := d.peek()
-	if usable && young(held.kept) {
+	cached, usable := d.peek()
+	if usable && recent(cached.rawDocument) {
 		return nil
 	}
-	if _, err := d.renew(ctx, held.fetched, young); err != nil {
+	if _, err := d.renew(ctx, cached.fetched, recent); err != nil {
 		return err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.failure
+	return d.lastErr
 }
 
 // peek returns the copy and whether it may still be served.
-func (d *document[T]) peek() (copied[T], bool) {
+func (d *document[T]) peek() (parsedDocument[T], bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.copy, d.serves(d.copy.kept)
+	return d.current, d.isUsable(d.current.rawDocument)
 }
 
-func (d *document[T]) serves(k kept) bool {
-	return !k.fetched.IsZero() && d.now().Sub(k.fetched) <= d.stale
+func (d *document[T]) isUsable(k rawDocument) bool {
+	return !k.fetched.IsZero() && d.now().Sub(k.fetched) <= d.maxAge
 }
 
-func (d *document[T]) isFresh(k kept) bool {
-	return d.now().Sub(k.fetched) <= cmp.Or(k.life, d.fresh)
+func (d *document[T]) isFresh(k rawDocument) bool {
+	return d.now().Sub(k.fetched) <= cmp.Or(k.ttl, d.defaultTTL)
 }
 
-func (d *document[T]) recently(moment *time.Time) bool {
+func (d *document[T]) withinRetryInterval(t *time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.now().Sub(*moment) < retryPause
+	return d.now().Sub(*t) < retryInterval
 }
 
-// failedNow returns the error of a recent attempt.
-func (d *document[T]) failedNow() error {
+// cachedFailure returns the error of a recent attempt.
+func (d *document[T]) cachedFailure() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.now().Sub(d.failed) < failPause {
-		return d.failure
+	if d.now().Sub(d.failedAt) < failureTTL {
+		return d.lastErr
 	}
 	return nil
 }
 
 // renew waits for its turn and fetches, unless another caller has fetched a newer copy than the known one, or the ledger has one that
 // satisfies enough. Without enough, no ledger copy does, because the caller has rejected what it knows.
-func (d *document[T]) renew(ctx context.Context, known time.Time, enough func(kept) bool) (T, error) {
-	var none T
+func (d *document[T]) renew(ctx context.Context, known time.Time, accept func(rawDocument) bool) (T, error) {
+	var zero T
 	select {
-	case d.turn <- struct{}{}:
+	case d.fetchLock <- struct{}{}:
 	case <-ctx.Done():
-		return none, ctx.Err()
+		return zero, ctx.Err()
 	}
-	defer func() { <-d.turn }()
-	held, usable := d.peek()
-	if usable && (held.fetched.After(known) || (enough == nil && d.recently(&d.forced))) {
-		return held.value, nil
+	defer func() { <-d.fetchLock }()
+	cached, usable := d.peek()
+	if usable && (cached.fetched.After(known) || (accept == nil && d.withinRetryInterval(&d.forcedAt))) {
+		return cached.value, nil
 	}
-	if left, ok := d.left(ctx, held.fetched); ok {
-		held, usable = left, true
-		if enough != nil && enough(left.kept) {
-			d.settle(left, nil)
-			return left.value, nil
+	if stored, ok := d.loadNewer(ctx, cached.fetched); ok {
+		cached, usable = stored, true
+		if accept != nil && accept(stored.rawDocument) {
+			d.recordAttempt(stored, nil)
+			return stored.value, nil
 		}
 	}
 	if !usable {
-		if err := d.failedNow(); err != nil {
-			return none, err
+		if err := d.cachedFailure(); err != nil {
+			return zero, err
 		}
 	}
-	made, err := d.ask(ctx, usable)
-	if enough == nil {
+	latest, err := d.fetchAndParse(ctx, usable)
+	if accept == nil {
 		d.mu.Lock()
-		d.forced = d.now()
+		d.forcedAt = d.now()
 		d.mu.Unlock()
 	}
 	if err == nil {
-		d.settle(made, nil)
-		d.keep(ctx, held.kept, made.kept)
-		return made.value, nil
+		d.recordAttempt(latest, nil)
+		d.save(ctx, cached.rawDocument, latest.rawDocument)
+		return latest.value, nil
 	}
-	d.settle(held, err)
+	d.recordAttempt(cached, err)
 	if usable {
-		return held.value, nil
+		return cached.value, nil
 	}
-	return none, err
+	return zero, err
 }
 
-// settle records the result of an attempt: a copy to serve, or the reason why there is no newer one.
-func (d *document[T]) settle(made copied[T], failure error) {
+// recordAttempt records the result of an attempt: a copy to serve, or the reason why there is no newer one.
+func (d *document[T]) recordAttempt(doc parsedDocument[T], failure error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.failure = failure
+	d.lastErr = failure
 	if failure != nil {
-		d.failed = d.now()
+		d.failedAt = d.now()
 	}
-	if failure == nil || made.fetched.After(d.copy.fetched) {
-		d.copy = made
+	if failure == nil || doc.fetched.After(d.current.fetched) {
+		d.current = doc
 	}
 }
 
-// left returns the ledger's copy, if it is newer than the one held and may be served.
-func (d *document[T]) left(ctx context.Context, held time.Time) (copied[T], bool) {
-	left := d.recall(ctx)
-	if !d.serves(left) || !left.fetched.After(held) {
-		return copied[T]{}, false
+// loadNewer returns the ledger's copy, if it is newer than the one held and may be served.
+func (d *document[T]) loadNewer(ctx context.Context, since time.Time) (parsedDocument[T], bool) {
+	stored := d.load(ctx)
+	if !d.isUsable(stored) || !stored.fetched.After(since) {
+		return parsedDocument[T]{}, false
 	}
-	value, err := d.parse([]byte(left.text))
-	return copied[T]{value, left}, err == nil
+	value, err := d.parse([]byte(stored.text))
+	return parsedDocument[T]{value, stored}, err == nil
 }
 
-// ask fetches and reads the document, with a shorter timeout if an older copy can be used instead. The request continues for
+// fetchAndParse fetches and reads the document, with a shorter timeout if an older copy can be used instead. The request continues for
 // other callers when the first one has gone.
-func (d *document[T]) ask(ctx context.Context, hurried bool) (copied[T], error) {
+func (d *document[T]) fetchAndParse(ctx context.Context, hasFallback bool) (parsedDocument[T], error) {
 	ctx = context.WithoutCancel(ctx)
-	if hurried {
+	if hasFallback {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, renewPatience)
+		ctx, cancel = context.WithTimeout(ctx, renewTimeout)
 		defer cancel()
 	}
-	text, life, err := d.fetch(ctx)
+	text, ttl, err := d.fetch(ctx)
 	if err != nil {
-		return copied[T]{}, err
+		return parsedDocument[T]{}, err
 	}
 	value, err := d.parse(text)
 	if err != nil {
-		return copied[T]{}, &Error{Trouble: Unreadable, Status: http.StatusOK, Bytes: len(text), Cause: err}
+		return parsedDocument[T]{}, &Error{Kind: InvalidResponse, Status: http.StatusOK, Bytes: len(text), Cause: err}
 	}
-	return copied[T]{value, kept{string(text), d.now(), life}}, nil
+	return parsedDocument[T]{value, rawDocument{string(text), d.now(), ttl}}, nil
 }

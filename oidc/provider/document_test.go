@@ -11,36 +11,36 @@ import (
 	"time"
 )
 
-// origin is where a document comes from; it can be down or changed. The shelf is what the ledger has.
-type origin struct {
+// fakeSource is where a document comes from; it can be down or changed. The shelf is what the ledger has.
+type fakeSource struct {
 	now     time.Time
 	value   int
-	life    time.Duration
+	ttl     time.Duration
 	down    bool
-	shelf   kept
-	offered []string
+	stored  rawDocument
+	saved   []string
 	fetches atomic.Int32
 }
 
-func (o *origin) document() *document[int] {
+func (o *fakeSource) newCache() *document[int] {
 	return newDocument(func() time.Time { return o.now }, time.Hour, 10*time.Hour, source[int]{
 		fetch: func(context.Context) ([]byte, time.Duration, error) {
 			o.fetches.Add(1)
 			if o.down {
 				return nil, 0, errors.New("down")
 			}
-			return []byte(strconv.Itoa(o.value)), o.life, nil
+			return []byte(strconv.Itoa(o.value)), o.ttl, nil
 		},
-		parse:  func(text []byte) (int, error) { return strconv.Atoi(string(text)) },
-		recall: func(context.Context) kept { return o.shelf },
-		keep: func(_ context.Context, old, made kept) {
-			o.offered = append(o.offered, old.text+">"+made.text)
+		parse: func(text []byte) (int, error) { return strconv.Atoi(string(text)) },
+		load:  func(context.Context) rawDocument { return o.stored },
+		save: func(_ context.Context, old, latest rawDocument) {
+			o.saved = append(o.saved, old.text+">"+latest.text)
 		},
 	})
 }
 
-// gets wants a value, or 0 for an error, and how often the provider was asked for it.
-func (o *origin) gets(t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32) {
+// checkGet wants a value, or 0 for an error, and how often the provider was asked for it.
+func (o *fakeSource) checkGet(t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32) {
 	t.Helper()
 	before := o.fetches.Load()
 	got, err := get(t.Context())
@@ -49,152 +49,152 @@ func (o *origin) gets(t *testing.T, name string, get func(context.Context) (int,
 	}
 }
 
-func TestDocument(t *testing.T) {
-	s := &origin{now: time.Unix(1e9, 0), value: 1, down: true}
-	d := s.document()
-	s.gets(t, "down from the start", d.get, 0, 1)
-	s.gets(t, "who waited meanwhile does not ask again", d.get, 0, 0)
-	s.gets(t, "nor does who wants a newer one", d.getNewer, 0, 0)
-	s.now = s.now.Add(failPause - time.Second)
-	s.gets(t, "a moment later", d.get, 0, 0)
+func TestDocument_cachesAndRenews(t *testing.T) {
+	s := &fakeSource{now: time.Unix(1e9, 0), value: 1, down: true}
+	d := s.newCache()
+	s.checkGet(t, "down from the start", d.get, 0, 1)
+	s.checkGet(t, "who waited meanwhile does not ask again", d.get, 0, 0)
+	s.checkGet(t, "nor does who wants a newer one", d.getNewer, 0, 0)
+	s.now = s.now.Add(failureTTL - time.Second)
+	s.checkGet(t, "a moment later", d.get, 0, 0)
 	s.now = s.now.Add(time.Second)
-	s.gets(t, "failures are not kept", d.get, 0, 1)
+	s.checkGet(t, "failures are not kept", d.get, 0, 1)
 	s.down = false
-	s.now = s.now.Add(failPause)
-	s.gets(t, "back", d.get, 1, 1)
+	s.now = s.now.Add(failureTTL)
+	s.checkGet(t, "back", d.get, 1, 1)
 	s.value = 2
-	s.gets(t, "fresh", d.get, 1, 0)
-	s.gets(t, "asked for a newer one", d.getNewer, 2, 1)
+	s.checkGet(t, "fresh", d.get, 1, 0)
+	s.checkGet(t, "asked for a newer one", d.getNewer, 2, 1)
 	s.value = 3
-	s.gets(t, "asked again too soon", d.getNewer, 2, 0)
+	s.checkGet(t, "asked again too soon", d.getNewer, 2, 0)
 	s.now = s.now.Add(31 * time.Second)
-	s.gets(t, "asked again later", d.getNewer, 3, 1)
+	s.checkGet(t, "asked again later", d.getNewer, 3, 1)
 	s.now, s.value = s.now.Add(2*time.Hour), 4
-	s.gets(t, "no longer fresh", d.get, 4, 1)
+	s.checkGet(t, "no longer fresh", d.get, 4, 1)
 	s.now, s.down = s.now.Add(2*time.Hour), true
-	s.gets(t, "stale while down", d.get, 4, 1)
-	s.gets(t, "not asked again at once", d.get, 4, 0)
+	s.checkGet(t, "stale while down", d.get, 4, 1)
+	s.checkGet(t, "not asked again at once", d.get, 4, 0)
 	s.now = s.now.Add(time.Minute)
-	s.gets(t, "asked again after a while", d.get, 4, 1)
+	s.checkGet(t, "asked again after a while", d.get, 4, 1)
 	s.now = s.now.Add(9 * time.Hour)
-	s.gets(t, "too old", d.get, 0, 1)
+	s.checkGet(t, "too old", d.get, 0, 1)
 }
 
-// TestDocument_callerLeft: a fetch that has begun is done for everybody, also when the caller that began it goes away.
-func TestDocument_callerLeft(t *testing.T) {
-	o := &origin{now: time.Unix(1e9, 0), value: 1}
-	d := o.document()
+// TestDocument_fetchSurvivesCancellation: a fetch that has begun is done for everybody, also when the caller that began it goes away.
+func TestDocument_fetchSurvivesCancellation(t *testing.T) {
+	o := &fakeSource{now: time.Unix(1e9, 0), value: 1}
+	d := o.newCache()
 	fetch := d.fetch
-	var leave context.CancelFunc
+	var cancel context.CancelFunc
 	d.fetch = func(ctx context.Context) ([]byte, time.Duration, error) {
-		leave()
+		cancel()
 		if err := ctx.Err(); err != nil {
 			return nil, 0, err
 		}
 		return fetch(ctx)
 	}
-	leaving := func(get func(context.Context) (int, error)) func(context.Context) (int, error) {
+	canceling := func(get func(context.Context) (int, error)) func(context.Context) (int, error) {
 		return func(ctx context.Context) (int, error) {
-			ctx, leave = context.WithCancel(ctx)
+			ctx, cancel = context.WithCancel(ctx)
 			return get(ctx)
 		}
 	}
-	o.gets(t, "the first leaves", leaving(d.get), 1, 1)
-	o.gets(t, "the next one has it", leaving(d.get), 1, 0)
+	o.checkGet(t, "the first leaves", canceling(d.get), 1, 1)
+	o.checkGet(t, "the next one has it", canceling(d.get), 1, 0)
 	o.value = 2
-	o.gets(t, "one that wants a newer one leaves", leaving(d.getNewer), 2, 1)
-	o.gets(t, "the next one has that", leaving(d.get), 2, 0)
+	o.checkGet(t, "one that wants a newer one leaves", canceling(d.getNewer), 2, 1)
+	o.checkGet(t, "the next one has that", canceling(d.get), 2, 0)
 }
 
-// TestDocument_life: a copy is good for as long as its provider says.
-func TestDocument_life(t *testing.T) {
-	o := &origin{now: time.Unix(1e9, 0), value: 1, life: 5 * time.Minute}
-	d := o.document()
-	o.gets(t, "first", d.get, 1, 1)
+// TestDocument_honorsCacheLifetime: a copy is good for as long as its provider says.
+func TestDocument_honorsCacheLifetime(t *testing.T) {
+	o := &fakeSource{now: time.Unix(1e9, 0), value: 1, ttl: 5 * time.Minute}
+	d := o.newCache()
+	o.checkGet(t, "first", d.get, 1, 1)
 	o.now = o.now.Add(5 * time.Minute)
-	o.gets(t, "just good", d.get, 1, 0)
-	o.now, o.life, o.value = o.now.Add(time.Second), 5*time.Hour, 2
-	o.gets(t, "over", d.get, 2, 1)
+	o.checkGet(t, "just good", d.get, 1, 0)
+	o.now, o.ttl, o.value = o.now.Add(time.Second), 5*time.Hour, 2
+	o.checkGet(t, "over", d.get, 2, 1)
 	o.now = o.now.Add(4 * time.Hour)
-	o.gets(t, "good for longer than usual", d.get, 2, 0)
+	o.checkGet(t, "good for longer than usual", d.get, 2, 0)
 	refresh := func(ctx context.Context) (int, error) { return 2, d.refresh(ctx, time.Minute, 59*time.Minute) }
-	o.gets(t, "the job goes by it", refresh, 2, 0)
-	o.now, o.life = o.now.Add(time.Minute), 0
-	o.gets(t, "it would be over before the next turn", refresh, 2, 1)
+	o.checkGet(t, "the job goes by it", refresh, 2, 0)
+	o.now, o.ttl = o.now.Add(time.Minute), 0
+	o.checkGet(t, "it would be over before the next turn", refresh, 2, 1)
 	o.now = o.now.Add(time.Minute)
-	o.gets(t, "the provider says nothing any more", refresh, 2, 1)
+	o.checkGet(t, "the provider says nothing any more", refresh, 2, 1)
 }
 
-// TestDocument_ledger: another node's copy in the ledger is used instead of a fetch while it is fresh, and after a failed fetch while
+// TestDocument_usesLedgerCopy: another node's copy in the ledger is used instead of a fetch while it is fresh, and after a failed fetch while
 // it is not too old.
-func TestDocument_ledger(t *testing.T) {
+func TestDocument_usesLedgerCopy(t *testing.T) {
 	now := time.Unix(1e9, 0)
-	at := func(text string, age, life time.Duration) kept { return kept{text, now.Add(-age), life} }
+	copyAged := func(text string, age, ttl time.Duration) rawDocument { return rawDocument{text, now.Add(-age), ttl} }
 	for _, test := range []struct {
 		name    string
-		shelf   kept
+		stored  rawDocument
 		down    bool
 		want    int
 		fetches int32
 	}{
-		{"fresh", at("2", time.Minute, 0), false, 2, 0},
-		{"stale", at("2", 61*time.Minute, 0), false, 1, 1},
-		{"said to be good for longer", at("2", 61*time.Minute, 2*time.Hour), false, 2, 0},
-		{"said to be good for less", at("2", 6*time.Minute, 5*time.Minute), false, 1, 1},
-		{"the provider is down", at("2", 9*time.Hour, 0), true, 2, 1},
-		{"too old", at("2", 11*time.Hour, 0), true, 0, 1},
-		{"not acceptable", at("x", time.Minute, 0), true, 0, 1},
-		{"nothing there", kept{}, true, 0, 1},
+		{"fresh", copyAged("2", time.Minute, 0), false, 2, 0},
+		{"stale", copyAged("2", 61*time.Minute, 0), false, 1, 1},
+		{"said to be good for longer", copyAged("2", 61*time.Minute, 2*time.Hour), false, 2, 0},
+		{"said to be good for less", copyAged("2", 6*time.Minute, 5*time.Minute), false, 1, 1},
+		{"the provider is down", copyAged("2", 9*time.Hour, 0), true, 2, 1},
+		{"too old", copyAged("2", 11*time.Hour, 0), true, 0, 1},
+		{"not acceptable", copyAged("x", time.Minute, 0), true, 0, 1},
+		{"nothing there", rawDocument{}, true, 0, 1},
 	} {
-		o := &origin{now: now, value: 1, down: test.down, shelf: test.shelf}
-		o.gets(t, test.name, o.document().get, test.want, test.fetches)
+		o := &fakeSource{now: now, value: 1, down: test.down, stored: test.stored}
+		o.checkGet(t, test.name, o.newCache().get, test.want, test.fetches)
 	}
-	o := &origin{now: now, value: 1, shelf: at("9", 20*time.Hour, 0)}
-	d := o.document()
-	o.gets(t, "nothing of use in the ledger", d.get, 1, 1)
-	o.now, o.down, o.shelf = now.Add(time.Minute), true, kept{"3", now.Add(30 * time.Second), 0}
-	o.gets(t, "another node has a newer copy", d.getNewer, 3, 1)
+	o := &fakeSource{now: now, value: 1, stored: copyAged("9", 20*time.Hour, 0)}
+	d := o.newCache()
+	o.checkGet(t, "nothing of use in the ledger", d.get, 1, 1)
+	o.now, o.down, o.stored = now.Add(time.Minute), true, rawDocument{"3", now.Add(30 * time.Second), 0}
+	o.checkGet(t, "another node has a newer copy", d.getNewer, 3, 1)
 	if err := d.refresh(t.Context(), time.Second, 0); err == nil {
 		t.Error("a refresh that failed looks well")
 	}
 	o.down, o.value = false, 4
-	if err := d.refresh(t.Context(), time.Hour, 0); err != nil || o.offered[len(o.offered)-1] != ">1" {
-		t.Errorf("a copy that is young was renewed: %v, %v", err, o.offered)
+	if err := d.refresh(t.Context(), time.Hour, 0); err != nil || o.saved[len(o.saved)-1] != ">1" {
+		t.Errorf("a copy that is young was renewed: %v, %v", err, o.saved)
 	}
-	o.now, o.shelf = o.now.Add(time.Minute), kept{"5", o.now, 0}
-	if err := d.refresh(t.Context(), 65*time.Second, 0); err != nil || o.offered[len(o.offered)-1] != ">1" {
-		t.Errorf("a job that has just begun asks for what another had: %v, %v", err, o.offered)
+	o.now, o.stored = o.now.Add(time.Minute), rawDocument{"5", o.now, 0}
+	if err := d.refresh(t.Context(), 65*time.Second, 0); err != nil || o.saved[len(o.saved)-1] != ">1" {
+		t.Errorf("a job that has just begun asks for what another had: %v, %v", err, o.saved)
 	}
-	o.gets(t, "the other's copy serves", d.get, 5, 0)
-	if err := d.refresh(t.Context(), time.Second, 0); err != nil || o.offered[len(o.offered)-1] != "5>4" {
-		t.Errorf("%v, %v", err, o.offered)
+	o.checkGet(t, "the other's copy serves", d.get, 5, 0)
+	if err := d.refresh(t.Context(), time.Second, 0); err != nil || o.saved[len(o.saved)-1] != "5>4" {
+		t.Errorf("%v, %v", err, o.saved)
 	}
 }
 
-// TestDocument_adopt: the ledger's copy takes the place of an older one, without a question.
-func TestDocument_adopt(t *testing.T) {
-	o := &origin{now: time.Unix(1e9, 0), value: 1}
-	d := o.document()
-	o.gets(t, "first", d.get, 1, 1)
-	adopt := func(ctx context.Context) (int, error) {
-		if value, ok := d.adopt(ctx); ok {
+// TestDocument_syncsFromLedger: the ledger's copy takes the place of an older one, without a question.
+func TestDocument_syncsFromLedger(t *testing.T) {
+	o := &fakeSource{now: time.Unix(1e9, 0), value: 1}
+	d := o.newCache()
+	o.checkGet(t, "first", d.get, 1, 1)
+	syncFromLedger := func(ctx context.Context) (int, error) {
+		if value, ok := d.syncFromLedger(ctx); ok {
 			return value, nil
 		}
 		return 0, errors.New("nothing newer")
 	}
-	o.shelf = kept{"2", o.now, 0}
-	o.gets(t, "as old", adopt, 0, 0)
-	o.shelf.fetched = o.now.Add(time.Second)
-	o.gets(t, "newer", adopt, 2, 0)
-	o.gets(t, "again", adopt, 0, 0)
-	o.gets(t, "it serves", d.get, 2, 0)
+	o.stored = rawDocument{"2", o.now, 0}
+	o.checkGet(t, "as old", syncFromLedger, 0, 0)
+	o.stored.fetched = o.now.Add(time.Second)
+	o.checkGet(t, "newer", syncFromLedger, 2, 0)
+	o.checkGet(t, "again", syncFromLedger, 0, 0)
+	o.checkGet(t, "it serves", d.get, 2, 0)
 }
 
-func TestDocument_oneFetchForMany(t *testing.T) {
+func TestDocument_concurrentCallersShareOneFetch(t *testing.T) {
 	var fetches atomic.Int32
 	started, release := make(chan struct{}), make(chan struct{})
-	o := origin{value: 7}
-	d := o.document()
+	o := fakeSource{value: 7}
+	d := o.newCache()
 	d.now = time.Now
 	d.fetch = func(context.Context) ([]byte, time.Duration, error) {
 		if fetches.Add(1) == 1 {
@@ -203,35 +203,35 @@ func TestDocument_oneFetchForMany(t *testing.T) {
 		<-release
 		return []byte("7"), 0, nil
 	}
-	var group sync.WaitGroup
+	var wg sync.WaitGroup
 	for range 20 {
-		group.Go(func() {
+		wg.Go(func() {
 			if got, err := d.get(t.Context()); got != 7 || err != nil {
 				t.Errorf("%d, %v", got, err)
 			}
 		})
 	}
-	gone, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	select {
 	case <-started:
 	case <-time.After(10 * time.Second):
 		t.Fatal("nobody asks")
 	}
-	if _, err := d.get(gone); !errors.Is(err, context.Canceled) {
+	if _, err := d.get(canceled); !errors.Is(err, context.Canceled) {
 		t.Errorf("who waits does not notice that its caller has gone: %v", err)
 	}
 	close(release)
-	group.Wait()
+	wg.Wait()
 	if fetches.Load() != 1 {
 		t.Errorf("%d fetches", fetches.Load())
 	}
 }
 
-// TestDocument_oneFailureForMany: somebody who waited for a provider that does not answer does not wait for it in turn.
-func TestDocument_oneFailureForMany(t *testing.T) {
-	o := &origin{now: time.Unix(1e9, 0), down: true}
-	d := o.document()
+// TestDocument_concurrentCallersShareOneFailure: somebody who waited for a provider that does not answer does not wait for it in turn.
+func TestDocument_concurrentCallersShareOneFailure(t *testing.T) {
+	o := &fakeSource{now: time.Unix(1e9, 0), down: true}
+	d := o.newCache()
 	var fetches, waiting atomic.Int32
 	release := make(chan struct{})
 	d.fetch = func(context.Context) ([]byte, time.Duration, error) {
@@ -239,9 +239,9 @@ func TestDocument_oneFailureForMany(t *testing.T) {
 		<-release
 		return nil, 0, errors.New("down")
 	}
-	var group sync.WaitGroup
+	var wg sync.WaitGroup
 	for range 50 {
-		group.Go(func() {
+		wg.Go(func() {
 			waiting.Add(1)
 			if _, err := d.get(t.Context()); err == nil {
 				t.Error("a document came out of nowhere")
@@ -254,7 +254,7 @@ func TestDocument_oneFailureForMany(t *testing.T) {
 		}
 	}
 	close(release)
-	group.Wait()
+	wg.Wait()
 	if fetches.Load() != 1 {
 		t.Errorf("%d fetches", fetches.Load())
 	}

@@ -47,38 +47,38 @@ func (c *Client) Exchange(ctx context.Context, meta *Metadata, e *Exchange) (Tok
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, meta.TokenEndpoint, strings.NewReader(form.Encode()))
 	if err != nil {
-		return Tokens{}, &Error{Trouble: Unreadable, Cause: err}
+		return Tokens{}, &Error{Kind: InvalidResponse, Cause: err}
 	}
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	if e.Basic {
 		req.SetBasicAuth(url.QueryEscape(e.ClientID), url.QueryEscape(e.Secret.Reveal())) // RFC 6749 §2.3.1
 	}
-	answer, err := c.fetch.send(req, endpointToken, maxTokens)
+	resp, err := c.fetch.send(req, endpointToken, maxTokenResponse)
 	if err != nil {
 		return Tokens{}, err
 	}
-	c.Of(meta.Issuer).note(answer, c.now())
-	return tokensOf(answer)
+	c.Provider(meta.Issuer).updateSkew(resp, c.now())
+	return parseTokenResponse(resp)
 }
 
-// tokensOf parses a token response: JSON, whatever its content type, or a form, which some pre-standard providers send.
-func tokensOf(a *answer) (Tokens, error) {
-	member, readable := membersOf(a.body)
-	if code := member("error"); a.status/100 != 2 || code != "" {
-		refused := a.fail(a.trouble(Refused), nil)
-		refused.Code, refused.Words = code, member("error_description")
-		return Tokens{}, refused
+// parseTokenResponse parses a token response: JSON, whatever its content type, or a form, which some pre-standard providers send.
+func parseTokenResponse(resp *response) (Tokens, error) {
+	member, ok := parseMembers(resp.body)
+	if code := member("error"); resp.status/100 != 2 || code != "" {
+		failure := resp.toError(resp.errorKind(Rejected), nil)
+		failure.Code, failure.Description = code, member("error_description")
+		return Tokens{}, failure
 	}
 	tokens := Tokens{ID: member("id_token"), Access: member("access_token")}
-	if !readable {
-		return Tokens{}, a.fail(Unreadable, errors.New("no tokens"))
+	if !ok {
+		return Tokens{}, resp.toError(InvalidResponse, errors.New("no tokens"))
 	}
 	return tokens, nil
 }
 
-// membersOf returns the text values of a JSON object or form by name, and reports whether it was one. Values of other types are
+// parseMembers returns the text values of a JSON object or form by name, and reports whether it was one. Values of other types are
 // ignored: we do not need to know when an access token expires, and some providers encode that incorrectly.
-func membersOf(body []byte) (text func(name string) string, readable bool) {
+func parseMembers(body []byte) (lookup func(name string) string, ok bool) {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(body, &members) == nil && members != nil {
 		return func(name string) string {

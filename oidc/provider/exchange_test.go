@@ -13,16 +13,16 @@ import (
 	"domicile/internal/seal"
 )
 
-// TestExchange_answers: a token response is parsed whatever its content type.
-func TestExchange_answers(t *testing.T) {
+// TestExchange_parsesTokenResponses: a token response is parsed whatever its content type.
+func TestExchange_parsesTokenResponses(t *testing.T) {
 	const good = `{"access_token":"a","id_token":"i","token_type":"Bearer","expires_in":3600}`
 	var status int
-	var label, body string
+	var contentType, body string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if id, secret, ok := r.BasicAuth(); !ok || id != "the+client" || secret != "s%26cret" || r.FormValue("code") != "c" || r.FormValue("code_verifier") != "v" {
 			t.Errorf("asked with %q %q %v", id, secret, r.Form)
 		}
-		w.Header().Set("Content-Type", label)
+		w.Header().Set("Content-Type", contentType)
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, body)
 	}))
@@ -30,12 +30,12 @@ func TestExchange_answers(t *testing.T) {
 	client := newClient(newLedger(t))
 	client.fetch.http = server.Client()
 	for _, test := range []struct {
-		name        string
-		status      int
-		label, body string
-		want        Tokens
-		trouble     Trouble
-		code        string
+		name              string
+		status            int
+		contentType, body string
+		want              Tokens
+		trouble           ErrorKind
+		code              string
 	}{
 		{"as it should be", 200, "application/json", good, Tokens{"i", "a"}, 0, ""},
 		{"plain text", 200, "text/plain; charset=ISO-8859-1", good, Tokens{"i", "a"}, 0, ""},
@@ -47,49 +47,49 @@ func TestExchange_answers(t *testing.T) {
 		{"ID token only", 200, "application/json", `{"id_token":"i"}`, Tokens{"i", ""}, 0, ""},
 		{"no ID token", 200, "application/json", `{"access_token":"a","id_token":null}`, Tokens{"", "a"}, 0, ""},
 		{"a form", 200, "application/x-www-form-urlencoded", "access_token=a&id_token=i", Tokens{"i", "a"}, 0, ""},
-		{"a page", 200, "text/html", "<html>Sign in</html>", Tokens{}, Unreadable, ""},
-		{"nothing", 200, "", "", Tokens{}, Unreadable, ""},
-		{"too much", 200, "application/json", strings.Repeat(" ", maxTokens+1), Tokens{}, Unreadable, ""},
-		{"an error in plain text", 401, "text/plain", `{"error":"invalid_client"}`, Tokens{}, Refused, "invalid_client"},
-		{"an error as a success", 200, "application/json", `{"error":"invalid_grant"}`, Tokens{}, Refused, "invalid_grant"},
-		{"an error without a word", 401, "text/html", "<h1>401</h1>", Tokens{}, Refused, ""},
-		{"too many requests", 429, "application/json", `{"error":"slow_down"}`, Tokens{}, Down, "slow_down"},
-		{"unavailable", 503, "text/html", "<h1>503</h1>", Tokens{}, Down, ""},
-		{"a redirect", 307, "", "", Tokens{}, Refused, ""},
+		{"a page", 200, "text/html", "<html>Sign in</html>", Tokens{}, InvalidResponse, ""},
+		{"nothing", 200, "", "", Tokens{}, InvalidResponse, ""},
+		{"too much", 200, "application/json", strings.Repeat(" ", maxTokenResponse+1), Tokens{}, InvalidResponse, ""},
+		{"an error in plain text", 401, "text/plain", `{"error":"invalid_client"}`, Tokens{}, Rejected, "invalid_client"},
+		{"an error as a success", 200, "application/json", `{"error":"invalid_grant"}`, Tokens{}, Rejected, "invalid_grant"},
+		{"an error without a word", 401, "text/html", "<h1>401</h1>", Tokens{}, Rejected, ""},
+		{"too many requests", 429, "application/json", `{"error":"slow_down"}`, Tokens{}, Unavailable, "slow_down"},
+		{"unavailable", 503, "text/html", "<h1>503</h1>", Tokens{}, Unavailable, ""},
+		{"a redirect", 307, "", "", Tokens{}, Rejected, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			status, label, body = test.status, test.label, test.body
+			status, contentType, body = test.status, test.contentType, test.body
 			got, err := client.Exchange(t.Context(), &Metadata{TokenEndpoint: server.URL}, &Exchange{
 				Code: "c", Verifier: "v", ClientID: "the client", Secret: seal.NewSecret("s&cret"), Basic: true,
 			})
 			if got != test.want || (err == nil) != (test.want != Tokens{}) {
 				t.Fatalf("%+v, %v", got, err)
 			}
-			if failed, ok := errors.AsType[*Error](err); err != nil &&
-				(!ok || failed.Trouble != test.trouble || failed.Code != test.code || failed.Status != test.status) {
-				t.Errorf("%+v", failed)
+			if providerErr, ok := errors.AsType[*Error](err); err != nil &&
+				(!ok || providerErr.Kind != test.trouble || providerErr.Code != test.code || providerErr.Status != test.status) {
+				t.Errorf("%+v", providerErr)
 			}
 		})
 	}
 }
 
-// TestMeasures: an answer is described in numbers and a media type, and never in the provider's words.
-func TestMeasures(t *testing.T) {
+// TestError_logsOnlyResponseMetadata: an answer is described in numbers and a media type, and never in the provider's words.
+func TestError_logsOnlyResponseMetadata(t *testing.T) {
 	header := func(media string) http.Header { return http.Header{"Content-Type": {media}} }
 	for media, want := range map[string]string{
-		"text/html; charset=utf-8":           "[status=200 bytes=3 content_type=text/html]",
-		"Application/JSON":                   "[status=200 bytes=3 content_type=application/json]",
-		"":                                   "[status=200 bytes=3]",
-		"call/+1<b>555":                      "[status=200 bytes=3]",
-		"a/" + strings.Repeat("b", maxMedia): "[status=200 bytes=3]",
+		"text/html; charset=utf-8": "[status=200 bytes=3 content_type=text/html]",
+		"Application/JSON":         "[status=200 bytes=3 content_type=application/json]",
+		"":                         "[status=200 bytes=3]",
+		"call/+1<b>555":            "[status=200 bytes=3]",
+		"a/" + strings.Repeat("b", maxMediaTypeLen): "[status=200 bytes=3]",
 	} {
-		failed := (&answer{200, header(media), []byte("abc")}).fail(Unreadable, errors.New("x"))
-		if got := fmt.Sprint(failed.Measures()); got != want {
+		providerErr := (&response{200, header(media), []byte("abc")}).toError(InvalidResponse, errors.New("x"))
+		if got := fmt.Sprint(providerErr.LogAttrs()); got != want {
 			t.Errorf("%q: %s", media, got)
 		}
 	}
-	if measures := (&Error{}).Measures(); measures != nil {
-		t.Errorf("no answer measures %v", measures)
+	if attrs := (&Error{}).LogAttrs(); attrs != nil {
+		t.Errorf("no answer measures %v", attrs)
 	}
 }
 
@@ -100,7 +100,7 @@ func TestReadMetadata(t *testing.T) {
 		`{"issuer":"i","id_token_signing_alg_values_supported":["ES256","RS256"]}`:                                      "i [ES256 RS256] false",
 		`{"id_token_signing_alg_values_supported":7,"authorization_response_iss_parameter_supported":"x","issuer":"i"}`: "i [] false",
 	} {
-		meta, err := readMetadata([]byte(text))
+		meta, err := decodeMetadata([]byte(text))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +108,7 @@ func TestReadMetadata(t *testing.T) {
 			t.Errorf("%s: %s", text, got)
 		}
 	}
-	if _, err := readMetadata([]byte("<html>")); err == nil {
+	if _, err := decodeMetadata([]byte("<html>")); err == nil {
 		t.Error("a page is a document")
 	}
 }
@@ -118,16 +118,16 @@ func FuzzTokensOf(f *testing.F) {
 	f.Add(400, []byte(`error=invalid_client`))
 	f.Add(200, []byte(`{"id_token":{}}`))
 	f.Fuzz(func(t *testing.T, status int, body []byte) {
-		tokens, err := tokensOf(&answer{status: status, body: body})
+		tokens, err := parseTokenResponse(&response{status: status, body: body})
 		if err != nil && tokens != (Tokens{}) {
 			t.Errorf("%+v beside %v", tokens, err)
 		}
 	})
 }
 
-// TestPatience: a renewal that nobody needs at once waits for the second packet of a connection at least, which is sent after a second.
-func TestPatience(t *testing.T) {
-	if renewPatience < 3*time.Second || keepPatience < 10*time.Second {
+// TestTimeouts_allowForRetries: a renewal that nobody needs at once waits for the second packet of a connection at least, which is sent after a second.
+func TestTimeouts_allowForRetries(t *testing.T) {
+	if renewTimeout < 3*time.Second || storeTimeout < 10*time.Second {
 		t.Error("patience ends before the first retry of what it waits for")
 	}
 }

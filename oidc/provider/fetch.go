@@ -17,14 +17,14 @@ import (
 
 // Bounds of what a provider may answer.
 const (
-	maxDocument = 256 << 10 // discovery document, key set, userinfo
-	maxTokens   = 768 << 10 // tokens of people in a thousand groups
+	maxDocument      = 256 << 10 // discovery document, key set, userinfo
+	maxTokenResponse = 768 << 10 // tokens of people in a thousand groups
 )
 
 // Bounds of how long a provider's document is used without asking again, where the provider says so.
 const (
-	minLife = 5 * time.Minute
-	maxLife = time.Duration(directory.MaxProviderLife) * time.Microsecond
+	minTTL = 5 * time.Minute
+	maxTTL = time.Duration(directory.MaxProviderTTL) * time.Microsecond
 )
 
 // endpoint names what is asked of a provider, in metrics.
@@ -41,26 +41,26 @@ var errTooLarge = errors.New("the provider's answer is too large")
 
 // fetcher asks providers: bounded, measured, with absolute https addresses only.
 type fetcher struct {
-	http    *http.Client
-	metrics *Metrics
-	plain   bool // development: http is good enough
+	http      *http.Client
+	metrics   *Metrics
+	allowHTTP bool // development: http is good enough
 }
 
-// endpointURL refuses what a provider must not name as an endpoint.
-func (f *fetcher) endpointURL(address string) error {
+// validateEndpoint refuses what a provider must not name as an endpoint.
+func (f *fetcher) validateEndpoint(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.Opaque != "" {
 		return errors.New("endpoint is not an absolute URL")
 	}
-	if u.Scheme != "https" && (u.Scheme != "http" || !f.plain) {
+	if u.Scheme != "https" && (u.Scheme != "http" || !f.allowHTTP) {
 		return errors.New("endpoint is not https")
 	}
 	return nil
 }
 
-// lifeOf returns a document's cache lifetime (RFC 9111 §4.2), within limits: a provider cannot force a request for every sign-in, and a
+// cacheLifetime returns a document's cache lifetime (RFC 9111 §4.2), within limits: a provider cannot force a request for every sign-in, and a
 // key that it withdraws is dropped within a day. 0: not given.
-func lifeOf(header http.Header) time.Duration {
+func cacheLifetime(header http.Header) time.Duration {
 	for directive := range strings.SplitSeq(strings.Join(header.Values("Cache-Control"), ","), ",") {
 		name, value, _ := strings.Cut(strings.TrimSpace(directive), "=")
 		if !strings.EqualFold(name, "max-age") {
@@ -68,38 +68,38 @@ func lifeOf(header http.Header) time.Duration {
 		}
 		seconds, err := strconv.ParseUint(strings.Trim(value, `"`), 10, 31)
 		if errors.Is(err, strconv.ErrRange) {
-			return maxLife
+			return maxTTL
 		}
 		if err != nil {
 			return 0
 		}
 		age, _ := strconv.ParseUint(header.Get("Age"), 10, 31) // time spent in caches; 0 if it is unreadable
-		return min(max(time.Duration(seconds)*time.Second-time.Duration(age)*time.Second, minLife), maxLife)
+		return min(max(time.Duration(seconds)*time.Second-time.Duration(age)*time.Second, minTTL), maxTTL)
 	}
 	return 0
 }
 
 // get asks for a document. Anything but 200 is an *Error, redirects included.
-func (f *fetcher) get(ctx context.Context, e endpoint, address, bearer string) (*answer, error) {
-	if err := f.endpointURL(address); err != nil {
-		return nil, &Error{Trouble: Unreadable, Cause: err}
+func (f *fetcher) get(ctx context.Context, e endpoint, address, bearer string) (*response, error) {
+	if err := f.validateEndpoint(address); err != nil {
+		return nil, &Error{Kind: InvalidResponse, Cause: err}
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return nil, &Error{Trouble: Unreadable, Cause: err}
+		return nil, &Error{Kind: InvalidResponse, Cause: err}
 	}
 	if bearer != "" {
 		req.Header.Set("Authorization", "Bearer "+bearer)
 	}
-	answer, err := f.send(req, e, maxDocument)
-	if err == nil && answer.status != http.StatusOK {
-		return nil, answer.fail(answer.trouble(Unreadable), fmt.Errorf("status %d", answer.status))
+	resp, err := f.send(req, e, maxDocument)
+	if err == nil && resp.status != http.StatusOK {
+		return nil, resp.toError(resp.errorKind(InvalidResponse), fmt.Errorf("status %d", resp.status))
 	}
-	return answer, err
+	return resp, err
 }
 
 // send sends a request and reads at most limit bytes of the answer, whatever its status. The error is an *Error.
-func (f *fetcher) send(req *http.Request, e endpoint, limit int64) (*answer, error) {
+func (f *fetcher) send(req *http.Request, e endpoint, limit int64) (*response, error) {
 	req.Header.Set("Accept", "application/json")
 	client := *f.http
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
@@ -108,24 +108,24 @@ func (f *fetcher) send(req *http.Request, e endpoint, limit int64) (*answer, err
 	f.metrics.observe(e, time.Since(start))
 	switch {
 	case errors.Is(err, egress.ErrTooLarge): // as it was announced
-		return nil, &Error{Trouble: Unreadable, Cause: err}
+		return nil, &Error{Kind: InvalidResponse, Cause: err}
 	case err != nil:
-		return nil, &Error{Trouble: Down, Cause: err}
+		return nil, &Error{Kind: Unavailable, Cause: err}
 	}
-	resp.Body = &boundedBody{resp.Body, limit}
-	return read(resp)
+	resp.Body = &limitedBody{resp.Body, limit}
+	return readResponse(resp)
 }
 
-// boundedBody fails if a body exceeds its limit, instead of truncating it silently.
-type boundedBody struct {
+// limitedBody fails if a body exceeds its limit, instead of truncating it silently.
+type limitedBody struct {
 	io.ReadCloser
-	left int64
+	remaining int64
 }
 
 // Read implements io.Reader.
-func (b *boundedBody) Read(p []byte) (int, error) {
+func (b *limitedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
-	if b.left -= int64(n); b.left < 0 {
+	if b.remaining -= int64(n); b.remaining < 0 {
 		return 0, errTooLarge
 	}
 	return n, err

@@ -18,20 +18,20 @@ import (
 )
 
 const (
-	maxKeys    = 100 // of one key set
-	maxTried   = 16  // keys tried on a token that does not name one
-	minRSABits = 2048
+	maxKeys      = 100 // of one key set
+	maxKeysTried = 16  // keys tried on a token that does not name one
+	minRSABits   = 2048
 )
 
 // Algorithm is what a signing algorithm asks of its key, and the hash of at_hash and c_hash (Core §3.1.3.6).
 type Algorithm struct {
-	Hash  crypto.Hash
-	kind  string // "RSA", "EC" or "OKP"
-	curve string // of EC
+	Hash    crypto.Hash
+	keyType string // "RSA", "EC" or "OKP"
+	curve   string // of EC
 }
 
-// AlgorithmOf is the allow-list: no HMAC, which would need a secret shared with the browser's side, and no "none".
-func AlgorithmOf(name string) (Algorithm, bool) {
+// LookupAlgorithm is the allow-list: no HMAC, which would need a secret shared with the browser's side, and no "none".
+func LookupAlgorithm(name string) (Algorithm, bool) {
 	switch name {
 	case "RS256", "PS256":
 		return Algorithm{crypto.SHA256, "RSA", ""}, true
@@ -81,39 +81,39 @@ func parseKeys(body []byte) ([]verificationKey, error) {
 }
 
 func parseKey(raw json.RawMessage) (verificationKey, bool) {
-	var about struct {
-		Operations directory.Texts `json:"key_ops"`
+	var usage struct {
+		Operations directory.StringList `json:"key_ops"`
 	}
 	var jwk jose.JSONWebKey
-	if json.Unmarshal(raw, &about) != nil {
+	if json.Unmarshal(raw, &usage) != nil {
 		return verificationKey{}, false
 	}
-	if json.Unmarshal(raw, &jwk) != nil && json.Unmarshal(withoutCertificate(raw), &jwk) != nil {
+	if json.Unmarshal(raw, &jwk) != nil && json.Unmarshal(stripCertificate(raw), &jwk) != nil {
 		return verificationKey{}, false
 	}
 	if jwk.Use != "" && jwk.Use != "sig" {
 		return verificationKey{}, false
 	}
-	if about.Operations != nil && !slices.Contains(about.Operations, "verify") {
+	if usage.Operations != nil && !slices.Contains(usage.Operations, "verify") {
 		return verificationKey{}, false
 	}
 	if jwk.Algorithm != "" {
-		if _, ok := AlgorithmOf(jwk.Algorithm); !ok {
+		if _, ok := LookupAlgorithm(jwk.Algorithm); !ok {
 			return verificationKey{}, false
 		}
 	}
 	if rsaKey, ok := jwk.Key.(*rsa.PublicKey); ok && rsaKey.N.BitLen() < minRSABits {
 		return verificationKey{}, false
 	}
-	if kindOf(jwk.Key) == "" {
+	if keyTypeOf(jwk.Key) == "" {
 		return verificationKey{}, false
 	}
 	return verificationKey{id: jwk.KeyID, alg: jwk.Algorithm, key: jwk.Key}, true
 }
 
-// withoutCertificate returns a key without its certificate members (RFC 7517 §4.6 to 4.9). They are not used here, and some providers
+// stripCertificate returns a key without its certificate members (RFC 7517 §4.6 to 4.9). They are not used here, and some providers
 // send unparsable ones: with a negative serial number, or in the wrong base64 alphabet.
-func withoutCertificate(raw json.RawMessage) json.RawMessage {
+func stripCertificate(raw json.RawMessage) json.RawMessage {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(raw, &members) != nil {
 		return nil
@@ -121,15 +121,15 @@ func withoutCertificate(raw json.RawMessage) json.RawMessage {
 	for _, name := range []string{"x5c", "x5u", "x5t", "x5t#S256"} {
 		delete(members, name)
 	}
-	plain, err := json.Marshal(members)
+	stripped, err := json.Marshal(members)
 	if err != nil {
 		return nil
 	}
-	return plain
+	return stripped
 }
 
-// kindOf names the kind of a public key, empty for anything else, private keys included.
-func kindOf(key any) string {
+// keyTypeOf names the kind of a public key, empty for anything else, private keys included.
+func keyTypeOf(key any) string {
 	switch key.(type) {
 	case *rsa.PublicKey:
 		return "RSA"
@@ -142,10 +142,10 @@ func kindOf(key any) string {
 	}
 }
 
-// fits reports whether the key may verify a token with this header.
-func (k *verificationKey) fits(alg, id string) bool {
-	want, ok := AlgorithmOf(alg)
-	if !ok || kindOf(k.key) != want.kind || (k.alg != "" && k.alg != alg) || (id != "" && k.id != id) {
+// matches reports whether the key may verify a token with this header.
+func (k *verificationKey) matches(alg, id string) bool {
+	want, ok := LookupAlgorithm(alg)
+	if !ok || keyTypeOf(k.key) != want.keyType || (k.alg != "" && k.alg != alg) || (id != "" && k.id != id) {
 		return false
 	}
 	if ec, ok := k.key.(*ecdsa.PublicKey); ok {
@@ -161,7 +161,7 @@ type KeySet struct {
 	keys    *document[[]verificationKey]
 	alg, id string // of the token's header
 	Payload []byte // once verified
-	Down    error  // why the keys could not be loaded
+	LoadErr error  // why the keys could not be loaded
 }
 
 // VerifySignature implements gooidc.KeySet. Keys that the provider published since the last look are taken from the ledger, where
@@ -171,22 +171,22 @@ func (s *KeySet) VerifySignature(ctx context.Context, token string) ([]byte, err
 	if err != nil {
 		return nil, errSignature
 	}
-	adopt := func(ctx context.Context) ([]verificationKey, error) {
-		keys, _ := s.keys.adopt(ctx)
+	fromLedger := func(ctx context.Context) ([]verificationKey, error) {
+		keys, _ := s.keys.syncFromLedger(ctx)
 		return keys, nil
 	}
-	for _, get := range []func(context.Context) ([]verificationKey, error){s.keys.get, adopt, s.keys.getNewer} {
+	for _, get := range []func(context.Context) ([]verificationKey, error){s.keys.get, fromLedger, s.keys.getNewer} {
 		keys, err := get(ctx)
 		if err != nil {
-			s.Down = err
+			s.LoadErr = err
 			return nil, err
 		}
 		tried := 0
 		for i := range keys {
-			if !keys[i].fits(s.alg, s.id) {
+			if !keys[i].matches(s.alg, s.id) {
 				continue
 			}
-			if tried++; tried > maxTried {
+			if tried++; tried > maxKeysTried {
 				break
 			}
 			if payload, err := signed.Verify(keys[i].key); err == nil {

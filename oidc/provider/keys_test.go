@@ -19,7 +19,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-func published(t *testing.T, key any, id, alg, use string, more map[string]any) json.RawMessage {
+func marshalJWK(t *testing.T, key any, id, alg, use string, extra map[string]any) json.RawMessage {
 	t.Helper()
 	raw, err := json.Marshal(jose.JSONWebKey{Key: key, KeyID: id, Algorithm: alg, Use: use})
 	if err != nil {
@@ -29,7 +29,7 @@ func published(t *testing.T, key any, id, alg, use string, more map[string]any) 
 	if err := json.Unmarshal(raw, &doc); err != nil {
 		t.Fatal(err)
 	}
-	for name, value := range more {
+	for name, value := range extra {
 		doc[name] = value
 	}
 	raw, err = json.Marshal(doc)
@@ -57,16 +57,16 @@ func TestParseKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	set := map[string][]json.RawMessage{"keys": {
-		published(t, strong.Public(), "rsa", "RS256", "sig", nil),
-		published(t, strong.Public(), "any", "", "", nil),
-		published(t, p256.Public(), "ec", "ES256", "sig", map[string]any{"key_ops": []string{"verify"}}),
-		published(t, edwards, "ed", "EdDSA", "", nil),
-		published(t, weak.Public(), "weak", "RS256", "sig", nil),
-		published(t, strong.Public(), "enc", "RS256", "enc", nil),
-		published(t, strong.Public(), "oaep", "RSA-OAEP", "", nil),
-		published(t, p256.Public(), "ops", "ES256", "", map[string]any{"key_ops": []string{"encrypt"}}),
-		published(t, p256, "private", "ES256", "sig", nil),
-		published(t, []byte("a shared secret of some length"), "oct", "HS256", "sig", nil),
+		marshalJWK(t, strong.Public(), "rsa", "RS256", "sig", nil),
+		marshalJWK(t, strong.Public(), "any", "", "", nil),
+		marshalJWK(t, p256.Public(), "ec", "ES256", "sig", map[string]any{"key_ops": []string{"verify"}}),
+		marshalJWK(t, edwards, "ed", "EdDSA", "", nil),
+		marshalJWK(t, weak.Public(), "weak", "RS256", "sig", nil),
+		marshalJWK(t, strong.Public(), "enc", "RS256", "enc", nil),
+		marshalJWK(t, strong.Public(), "oaep", "RSA-OAEP", "", nil),
+		marshalJWK(t, p256.Public(), "ops", "ES256", "", map[string]any{"key_ops": []string{"encrypt"}}),
+		marshalJWK(t, p256, "private", "ES256", "sig", nil),
+		marshalJWK(t, []byte("a shared secret of some length"), "oct", "HS256", "sig", nil),
 		json.RawMessage(`{"kty":"AKP","alg":"ML-DSA-44","kid":"akp","pub":"AAAA"}`),
 		json.RawMessage(`{"kty":"EC","crv":"P-256","kid":"malformed","x":"!","y":"!"}`),
 		json.RawMessage(`7`),
@@ -95,14 +95,14 @@ func TestParseKeys(t *testing.T) {
 		{1, "PS512", "any", true}, {1, "ES256", "any", false}, {1, "HS256", "any", false}, {1, "none", "any", false},
 		{2, "ES256", "ec", true}, {2, "ES384", "ec", false}, {3, "EdDSA", "ed", true}, {3, "ES256", "ed", false},
 	} {
-		if got := keys[test.key].fits(test.alg, test.id); got != test.want {
+		if got := keys[test.key].matches(test.alg, test.id); got != test.want {
 			t.Errorf("%s fits %s %q: %v", keys[test.key].id, test.alg, test.id, got)
 		}
 	}
 }
 
-// TestParseKeys_certificate: a key serves also where its certificate cannot be read, as with a negative serial number.
-func TestParseKeys_certificate(t *testing.T) {
+// TestParseKeys_ignoresInvalidCertificate: a key serves also where its certificate cannot be read, as with a negative serial number.
+func TestParseKeys_ignoresInvalidCertificate(t *testing.T) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestParseKeys_certificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	negative := bytes.Replace(der, serial, append([]byte{0xfa}, serial[1:]...), 1)
-	for name, more := range map[string]map[string]any{
+	for name, extra := range map[string]map[string]any{
 		"good":          {"x5c": []string{base64.StdEncoding.EncodeToString(der)}},
 		"negative":      {"x5c": []string{base64.StdEncoding.EncodeToString(negative)}},
 		"no base64":     {"x5c": []string{"-----BEGIN CERTIFICATE-----"}},
@@ -122,7 +122,7 @@ func TestParseKeys_certificate(t *testing.T) {
 		"odd print":     {"x5t": "AB:CD"},
 		"key_ops, text": {"key_ops": "verify"},
 	} {
-		body, err := json.Marshal(map[string]any{"keys": []json.RawMessage{published(t, key.Public(), "1", "RS256", "sig", more)}})
+		body, err := json.Marshal(map[string]any{"keys": []json.RawMessage{marshalJWK(t, key.Public(), "1", "RS256", "sig", extra)}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -132,7 +132,7 @@ func TestParseKeys_certificate(t *testing.T) {
 	}
 }
 
-func TestParseKeys_bounds(t *testing.T) {
+func TestParseKeys_rejectsInvalidOrOversizedSets(t *testing.T) {
 	many := `{"keys":[` + strings.TrimSuffix(strings.Repeat(`{},`, maxKeys+1), ",") + `]}`
 	for _, body := range []string{"", "[]", "x", `{"keys":7}`, many} {
 		if keys, err := parseKeys([]byte(body)); err == nil && len(keys) > 0 || err == nil && body != "[]" {
@@ -141,11 +141,11 @@ func TestParseKeys_bounds(t *testing.T) {
 	}
 }
 
-func TestAcceptable(t *testing.T) {
+func TestAlgorithms_keepsOnlySupportedOnes(t *testing.T) {
 	for announced, want := range map[string]string{
 		"": "RS256", "HS256 none": "", "ES256 RS256 HS256 ES256": "ES256 RS256", "EdDSA PS512": "EdDSA PS512",
 	} {
-		if got := strings.Join(acceptable(strings.Fields(announced)), " "); got != want {
+		if got := strings.Join(supportedAlgorithms(strings.Fields(announced)), " "); got != want {
 			t.Errorf("%q: %q", announced, got)
 		}
 	}
@@ -157,7 +157,7 @@ func FuzzParseKeys(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		keys, err := parseKeys(body)
 		for i := range keys {
-			if err != nil || kindOf(keys[i].key) == "" {
+			if err != nil || keyTypeOf(keys[i].key) == "" {
 				t.Error(fmt.Sprint(keys[i], err))
 			}
 		}

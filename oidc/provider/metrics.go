@@ -40,11 +40,11 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-func (m *Metrics) observe(e endpoint, took time.Duration) {
-	m.latency.WithLabelValues(string(e)).Observe(took.Seconds())
+func (m *Metrics) observe(e endpoint, elapsed time.Duration) {
+	m.latency.WithLabelValues(string(e)).Observe(elapsed.Seconds())
 }
 
-func (m *Metrics) refreshed(ok bool) {
+func (m *Metrics) countRefresh(ok bool) {
 	if ok {
 		m.refreshes.WithLabelValues("ok").Inc()
 	} else {

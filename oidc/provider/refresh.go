@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	refreshes   = 4                // providers that are asked at a time
-	metadataAge = time.Hour        // of a discovery document that is worth asking for again
-	keysAge     = keysFresh / 2    // of a key set
-	refreshTurn = 17 * time.Minute // until the next run of the job, at the latest
+	refreshConcurrency = 4                // providers that are asked at a time
+	metadataRefreshAge = time.Hour        // of a discovery document that is worth asking for again
+	keysRefreshAge     = keysTTL / 2      // of a key set
+	maxRefreshInterval = 17 * time.Minute // until the next run of the job, at the latest
 )
 
 // Refresh fetches the documents of every provider with an enabled connection, a few at a time, so that the ledger's copies are recent when a provider
@@ -31,24 +31,24 @@ func (c *Client) Refresh(ctx context.Context) error {
 			issuers[connection.Issuer] = true
 		}
 	}
-	var group sync.WaitGroup
+	var wg sync.WaitGroup
 	var failed atomic.Int32
-	turns := make(chan struct{}, refreshes)
+	sem := make(chan struct{}, refreshConcurrency)
 	for issuer := range issuers {
 		select {
-		case turns <- struct{}{}:
+		case sem <- struct{}{}:
 		case <-ctx.Done():
-			group.Wait()
+			wg.Wait()
 			return ctx.Err()
 		}
-		group.Go(func() {
-			defer func() { <-turns }()
+		wg.Go(func() {
+			defer func() { <-sem }()
 			if !c.refresh(ctx, issuer) {
 				failed.Add(1)
 			}
 		})
 	}
-	group.Wait()
+	wg.Wait()
 	if n := failed.Load(); n > 0 {
 		return fmt.Errorf("%d of %d identity providers did not answer", n, len(issuers))
 	}
@@ -56,11 +56,11 @@ func (c *Client) Refresh(ctx context.Context) error {
 }
 
 func (c *Client) refresh(ctx context.Context, issuer string) bool {
-	p := c.Of(issuer)
-	err := p.meta.refresh(ctx, metadataAge, refreshTurn)
-	if keysErr := p.keys.refresh(ctx, keysAge, refreshTurn); err == nil {
+	p := c.Provider(issuer)
+	err := p.meta.refresh(ctx, metadataRefreshAge, maxRefreshInterval)
+	if keysErr := p.keys.refresh(ctx, keysRefreshAge, maxRefreshInterval); err == nil {
 		err = keysErr
 	}
-	c.fetch.metrics.refreshed(err == nil)
+	c.fetch.metrics.countRefresh(err == nil)
 	return err == nil
 }

@@ -13,69 +13,69 @@ import (
 )
 
 const (
-	maxKeeping   = 64               // documents that wait to be stored; further ones are queued again at their next fetch
-	keepPatience = 10 * time.Second // for one of them: as long as a command may wait for a new leader
-	keepTries    = 3                // while other nodes keep others
-	maxNamed     = 10               // connections in a log line
+	storeQueueSize       = 64               // documents that wait to be stored; further ones are queued again at their next fetch
+	storeTimeout         = 10 * time.Second // for one of them: as long as a command may wait for a new leader
+	storeAttempts        = 3                // while other nodes keep others
+	maxLoggedConnections = 10               // connections in a log line
 
 	actor = "oidc" // who wrote it
 )
 
-// shelf stores providers' documents in the ledger. So a node that has just started can sign people in while a provider's discovery
+// ledgerStore stores providers' documents in the ledger. So a node that has just started can sign people in while a provider's discovery
 // document and keys are unreachable, and other nodes need not fetch them.
-type shelf struct {
+type ledgerStore struct {
 	proposer command.Proposer
 	viewer   state.Viewer
 	logger   *slog.Logger
 	metrics  *Metrics
-	queue    chan shelved
+	queue    chan pendingDocument
 
 	mu      sync.Mutex
-	waiting map[shelfPlace]bool // in the queue or under way; guarded by mu
+	pending map[documentKey]bool // in the queue or under way; guarded by mu
 }
 
-// shelfPlace identifies one document.
-type shelfPlace struct {
+// documentKey identifies one document.
+type documentKey struct {
 	issuer   string
 	document directory.ProviderDocument
 }
 
-// shelved is a document that may be new to the ledger.
-type shelved struct {
-	shelfPlace
-	kept
+// pendingDocument is a document that may be new to the ledger.
+type pendingDocument struct {
+	documentKey
+	rawDocument
 }
 
-func newShelf(deps *Deps) *shelf {
-	return &shelf{
+func newLedgerStore(deps *Deps) *ledgerStore {
+	return &ledgerStore{
 		proposer: deps.Proposer, viewer: deps.Viewer, logger: deps.Logger, metrics: deps.Metrics,
-		queue: make(chan shelved, maxKeeping), waiting: make(map[shelfPlace]bool),
+		queue: make(chan pendingDocument, storeQueueSize), pending: make(map[documentKey]bool),
 	}
 }
 
-// recall returns the ledger's copy of a document.
-func (s *shelf) recall(ctx context.Context, place shelfPlace) kept {
+// load returns the ledger's copy of a document.
+func (s *ledgerStore) load(ctx context.Context, key documentKey) rawDocument {
 	view, err := s.viewer.View(ctx, state.Local())
 	if err != nil {
-		return kept{} // this node cannot know
+		return rawDocument{} // this node cannot know
 	}
-	held := copyIn(view, place)
-	if held.Text == "" {
-		return kept{}
+	stored := storedCopy(view, key)
+	if stored.Text == "" {
+		return rawDocument{}
 	}
-	return kept{held.Text, time.UnixMicro(int64(held.Fetched)), time.Duration(held.Life) * time.Microsecond}
+	return rawDocument{stored.Text, time.UnixMicro(int64(stored.Fetched)), time.Duration(stored.TTL) * time.Microsecond}
 }
 
-func copyIn(view *state.View, place shelfPlace) directory.ProviderCopy {
-	if provider, ok := view.Provider(place.issuer); ok {
-		return *provider.Copy(place.document)
+func storedCopy(view *state.View, key documentKey) directory.ProviderCopy {
+	if provider, ok := view.Provider(key.issuer); ok {
+		return *provider.CachedCopy(key.document)
 	}
 	return directory.ProviderCopy{}
 }
 
-// noteMoves reports endpoints that have moved to another host.
-func (s *shelf) noteMoves(ctx context.Context, issuer string, old, made kept) {
-	moves := movesBetween(old.text, made.text)
+// logMovedEndpoints reports endpoints that have moved to another host.
+func (s *ledgerStore) logMovedEndpoints(ctx context.Context, issuer string, old, latest rawDocument) {
+	moves := movedEndpoints(old.text, latest.text)
 	view, err := s.viewer.View(ctx, state.Local())
 	if err != nil || len(moves) == 0 {
 		return
@@ -86,95 +86,95 @@ func (s *shelf) noteMoves(ctx context.Context, issuer string, old, made kept) {
 	}
 	s.metrics.moved.Inc()
 	s.logger.WarnContext(ctx, "endpoints of an identity provider have moved to another host",
-		slog.Any("endpoints", endpoints), slog.Any("connections", connectionsTo(view, issuer)))
+		slog.Any("endpoints", endpoints), slog.Any("connections", connectionIDs(view, issuer)))
 }
 
-// keep queues a document that is new to the ledger.
-func (s *shelf) keep(ctx context.Context, place shelfPlace, made kept) {
+// enqueue queues a document that is new to the ledger.
+func (s *ledgerStore) enqueue(ctx context.Context, key documentKey, doc rawDocument) {
 	view, err := s.viewer.View(ctx, state.Local())
-	if err != nil || news(view, shelved{place, made}) == nil {
+	if err != nil || newPutCommand(view, pendingDocument{key, doc}) == nil {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.waiting[place] {
+	if s.pending[key] {
 		return
 	}
 	select {
-	case s.queue <- shelved{place, made}:
-		s.waiting[place] = true
+	case s.queue <- pendingDocument{key, doc}:
+		s.pending[key] = true
 	default:
 	}
 }
 
-// news returns the command that stores a document; nil if the ledger has it, or cannot store it.
-func news(view *state.View, made shelved) *command.PutProvider {
-	held := copyIn(view, made.shelfPlace)
+// newPutCommand returns the command that stores a document; nil if the ledger has it, or cannot store it.
+func newPutCommand(view *state.View, doc pendingDocument) *command.PutProvider {
+	stored := storedCopy(view, doc.documentKey)
 	put := &command.PutProvider{
-		Issuer: made.issuer, Document: made.document, Seen: held.Hash(),
-		Fetched: directory.Time(made.fetched.UnixMicro()), Life: directory.Time(made.life / time.Microsecond),
+		Issuer: doc.issuer, Document: doc.document, Seen: stored.Hash(),
+		Fetched: directory.Time(doc.fetched.UnixMicro()), Life: directory.Time(doc.ttl / time.Microsecond),
 	}
-	if view.Level() < command.SecondLevel || len(made.text) > directory.MaxProviderDocument || put.Fetched <= held.Fetched {
+	if view.Level() < command.SecondLevel || len(doc.text) > directory.MaxProviderDocument || put.Fetched <= stored.Fetched {
 		return nil
 	}
-	if made.text == held.Text {
-		if !made.document.Confirms(&held, put.Fetched) {
+	if doc.text == stored.Text {
+		if !doc.document.ShouldTouch(&stored, put.Fetched) {
 			return nil
 		}
 		return put
 	}
-	put.Text = made.text
-	if made.document == directory.ProviderMetadata {
-		put.Moves = movesBetween(held.Text, put.Text)
+	put.Text = doc.text
+	if doc.document == directory.ProviderMetadata {
+		put.Moves = movedEndpoints(stored.Text, put.Text)
 	}
 	return put
 }
 
 // run writes the queued documents, one at a time, until ctx ends. One that cannot be written is queued again at its next fetch.
-func (s *shelf) run(ctx context.Context) {
+func (s *ledgerStore) run(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case made := <-s.queue:
-			s.write(ctx, made)
+		case doc := <-s.queue:
+			s.write(ctx, doc)
 		}
 	}
 }
 
 // flush writes what waits now.
-func (s *shelf) flush(ctx context.Context) {
+func (s *ledgerStore) flush(ctx context.Context) {
 	for {
 		select {
-		case made := <-s.queue:
-			s.write(ctx, made)
+		case doc := <-s.queue:
+			s.write(ctx, doc)
 		default:
 			return
 		}
 	}
 }
 
-func (s *shelf) write(ctx context.Context, made shelved) {
-	ctx, cancel := context.WithTimeout(ctx, keepPatience)
+func (s *ledgerStore) write(ctx context.Context, doc pendingDocument) {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	err := s.tryWrite(ctx, made)
+	err := s.writeWithRetry(ctx, doc)
 	if err != nil && ctx.Err() == nil {
 		s.logger.WarnContext(ctx, "a provider's document was not kept", slog.Any("error", err))
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.waiting, made.shelfPlace)
+	delete(s.pending, doc.documentKey)
 }
 
-// tryWrite replaces the document that this node sees, and retries if another node has written meanwhile.
-func (s *shelf) tryWrite(ctx context.Context, made shelved) error {
+// writeWithRetry replaces the document that this node sees, and retries if another node has written meanwhile.
+func (s *ledgerStore) writeWithRetry(ctx context.Context, doc pendingDocument) error {
 	freshness, err := state.Local(), error(nil)
-	for range keepTries {
+	for range storeAttempts {
 		var view *state.View
 		if view, err = s.viewer.View(ctx, freshness); err != nil {
 			return err
 		}
-		put := news(view, made)
+		put := newPutCommand(view, doc)
 		if put == nil {
 			return nil
 		}
@@ -190,13 +190,13 @@ func (s *shelf) tryWrite(ctx context.Context, made shelved) error {
 	return err
 }
 
-// movesBetween lists the endpoints whose host differs between two discovery documents.
-func movesBetween(old, made string) []directory.ProviderMove {
-	before, err := readMetadata([]byte(old))
+// movedEndpoints lists the endpoints whose host differs between two discovery documents.
+func movedEndpoints(old, latest string) []directory.ProviderMove {
+	before, err := decodeMetadata([]byte(old))
 	if err != nil {
 		return nil
 	}
-	after, err := readMetadata([]byte(made))
+	after, err := decodeMetadata([]byte(latest))
 	if err != nil {
 		return nil
 	}
@@ -222,14 +222,14 @@ func hostOf(address string) string {
 	if err != nil {
 		return ""
 	}
-	return directory.Cut(u.Host, directory.MaxProviderHost)
+	return directory.Truncate(u.Host, directory.MaxProviderHost)
 }
 
-// connectionsTo lists the ids of connections to an issuer, some of them.
-func connectionsTo(view *state.View, issuer string) []directory.ConnectionID {
+// connectionIDs lists the ids of connections to an issuer, some of them.
+func connectionIDs(view *state.View, issuer string) []directory.ConnectionID {
 	var ids []directory.ConnectionID
 	for connection := range view.ConnectionsTo(issuer) {
-		if ids = append(ids, connection.ID); len(ids) == maxNamed {
+		if ids = append(ids, connection.ID); len(ids) == maxLoggedConnections {
 			break
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// own returns a resource type with schemas of an organization's own, whose URNs are prefixes of each other.
-func own(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
+// withCustomSchemas returns a resource type with schemas of an organization's own, whose URNs are prefixes of each other.
+func withCustomSchemas(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
 	t.Helper()
 	var extensions []schema.Extension
 	for _, urn := range []string{"urn:xx:hr", "urn:xx:hr:2.0", "urn:xx:hr:2.0:Person"} {
@@ -26,7 +26,7 @@ func own(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
 
 func TestExtensions(t *testing.T) {
 	for _, rt := range []*schema.ResourceType{schema.User(), schema.Group()} {
-		rt := own(t, rt)
+		rt := withCustomSchemas(t, rt)
 		o, _, err := schema.Parse(rt, []byte(`{"userName":"u","displayName":"d","urn:xx:hr":{"grade":1,"tags":["A"],"doors":[{"value":"d1","kind":"front"},{"value":"d2","kind":"back"}]},
 			"urn:xx:hr:2.0":{"grade":20,"pay":1.50,"since":"2026-01-31T12:00:00+02:00","remote":true},"urn:xx:hr:2.0:Person":{"grade":300}}`), schema.Interop())
 		if err != nil {
@@ -47,8 +47,8 @@ func TestExtensions(t *testing.T) {
 			if Match(n, o) != want {
 				t.Errorf("%s, %s: got %v", rt.Name, text, !want)
 			}
-			if again, _, err := Parse(rt, n.String(), schema.Strict()); err != nil || again.String() != n.String() {
-				t.Errorf("%s does not round-trip: %v %v", n, again, err)
+			if reparsed, _, err := Parse(rt, n.String(), schema.Strict()); err != nil || reparsed.String() != n.String() {
+				t.Errorf("%s does not round-trip: %v %v", n, reparsed, err)
 			}
 		}
 		for text, want := range map[string]string{
@@ -72,7 +72,7 @@ func TestExtensions(t *testing.T) {
 }
 
 // What was tolerated of a filter or path is told.
-func TestQuirks(t *testing.T) {
+func TestParse_reportsQuirks(t *testing.T) {
 	tests := []struct{ text, want string }{
 		{`userName eq "J" and active eq true`, ""},
 		{`userName eq J`, "unquotedLiteral:userName"},
@@ -80,7 +80,7 @@ func TestQuirks(t *testing.T) {
 		{`roles[primary eq "True"]`, "textForBoolean:roles.primary"},
 		{`emails[type eq "work"].value eq "x"`, "subAttributeAfterFilter:emails"},
 	}
-	show := func(list []schema.QuirkUse) (text string) {
+	format := func(list []schema.QuirkUse) (text string) {
 		for i, c := range list {
 			if i > 0 {
 				text += " "
@@ -91,14 +91,14 @@ func TestQuirks(t *testing.T) {
 	}
 	for _, test := range tests {
 		_, list, err := Parse(schema.User(), test.text, schema.Interop())
-		if got := show(list); err != nil || got != test.want {
+		if got := format(list); err != nil || got != test.want {
 			t.Errorf("%s: %q, %v", test.text, got, err)
 		}
 	}
-	if _, list, err := ParsePath(schema.User(), `emails[type eq work].value`, schema.Interop()); err != nil || show(list) != "unquotedLiteral:emails.type" {
+	if _, list, err := ParsePath(schema.User(), `emails[type eq work].value`, schema.Interop()); err != nil || format(list) != "unquotedLiteral:emails.type" {
 		t.Errorf("path: %v, %v", list, err)
 	}
-	if _, list, err := ParseRoot([]*schema.ResourceType{schema.User(), schema.Group()}, `displayName eq J`, schema.Interop()); err != nil || show(list) != "unquotedLiteral:displayName" {
+	if _, list, err := ParseRoot([]*schema.ResourceType{schema.User(), schema.Group()}, `displayName eq J`, schema.Interop()); err != nil || format(list) != "unquotedLiteral:displayName" {
 		t.Errorf("root: %v, %v", list, err)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// samples are resources for filters to be tried on.
-func samples(t testing.TB) []schema.Object {
+// sampleUsers are resources for filters to be tried on.
+func sampleUsers(t testing.TB) []schema.Object {
 	t.Helper()
 	list := []schema.Object{{}}
 	for _, body := range []string{
@@ -30,10 +30,10 @@ func samples(t testing.TB) []schema.Object {
 // FuzzFilter: every text is a filter or a protocol error; the canonical spelling of a filter is stable, reads back, and
 // means the same.
 func FuzzFilter(f *testing.F) {
-	for _, text := range append(scimtest.Corpus(f).Filters, scimtest.Short(scimtest.HostileFilters())...) {
+	for _, text := range append(scimtest.Corpus(f).Filters, scimtest.FuzzSeeds(scimtest.HostileFilters())...) {
 		f.Add(text)
 	}
-	for _, text := range scimtest.Short(scimtest.BearableFilters()) {
+	for _, text := range scimtest.FuzzSeeds(scimtest.ExtremeFilters()) {
 		f.Add(text)
 	}
 	for _, text := range []string{
@@ -42,9 +42,9 @@ func FuzzFilter(f *testing.F) {
 	} {
 		f.Add(text)
 	}
-	user, group, objects := schema.User(), schema.Group(), samples(f)
+	user, group, objects := schema.User(), schema.Group(), sampleUsers(f)
 	f.Fuzz(func(t *testing.T, text string) {
-		defer scimtest.Within(t, text)()
+		defer scimtest.LimitCPUTime(t, text)()
 		if _, _, err := ParseRoot([]*schema.ResourceType{user, group}, text, schema.Strict()); !isFilterError(err) {
 			t.Fatalf("%q at the root: %v", text, err)
 		}
@@ -53,34 +53,34 @@ func FuzzFilter(f *testing.F) {
 			t.Fatalf("%q: %v", text, err)
 		}
 		if err == nil {
-			stable(t, user, n, objects)
+			checkRoundTrip(t, user, n, objects)
 		}
 	})
 }
 
-// tooDeep tells that a text nests more than is allowed.
-func tooDeep(err error) bool { return strings.Contains(err.Error(), "levels") }
+// isTooDeep tells that a text nests more than is allowed.
+func isTooDeep(err error) bool { return strings.Contains(err.Error(), "levels") }
 
 func isFilterError(err error) bool {
 	return err == nil || scimType(err) == schema.InvalidFilter || scimType(err) == schema.Sensitive
 }
 
-// stable prints a filter and reads it back. The canonical spelling may be longer than the limits allow, as it writes names
+// checkRoundTrip prints a filter and reads it back. The canonical spelling may be longer than the limits allow, as it writes names
 // in full and brackets around what precedence would group.
-func stable(t *testing.T, rt *schema.ResourceType, n Node, objects []schema.Object) {
+func checkRoundTrip(t *testing.T, rt *schema.ResourceType, n Node, objects []schema.Object) {
 	t.Helper()
 	text := n.String()
 	lax := parser{types: []*schema.ResourceType{rt}, Lenience: schema.Lenience{Dialect: schema.Strict()}, depth: -1 << 20,
-		lexer: lexer{text: text, scimType: schema.InvalidFilter, what: "filter"}}
-	again, err := lax.or()
-	if err != nil || !lax.end() {
+		lexer: lexer{text: text, scimType: schema.InvalidFilter, label: "filter"}}
+	reparsed, err := lax.parseOr()
+	if err != nil || !lax.atEnd() {
 		t.Fatalf("%s does not read back: %v", text, err)
 	}
-	if again.String() != text {
-		t.Fatalf("%s became %s", text, again)
+	if reparsed.String() != text {
+		t.Fatalf("%s became %s", text, reparsed)
 	}
 	for _, o := range objects {
-		if Match(n, o) != Match(again, o) {
+		if Match(n, o) != Match(reparsed, o) {
 			t.Fatalf("%s means something else when it is read back, on %v", text, o)
 		}
 	}
@@ -88,14 +88,14 @@ func stable(t *testing.T, rt *schema.ResourceType, n Node, objects []schema.Obje
 
 // FuzzPath: every text is a path or a protocol error; the canonical spelling is stable.
 func FuzzPath(f *testing.F) {
-	for _, text := range append(scimtest.Corpus(f).Paths, scimtest.Short(scimtest.HostilePaths())...) {
+	for _, text := range append(scimtest.Corpus(f).Paths, scimtest.FuzzSeeds(scimtest.HostilePaths())...) {
 		f.Add(text)
 	}
 	f.Add(`urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:manager.value`)
 	f.Add(`urn:ietf:params:scim:schemas:core:2.0:User:emails[type eq "work" and not (primary eq true)].displayName`)
 	user := schema.User()
 	f.Fuzz(func(t *testing.T, text string) {
-		defer scimtest.Within(t, text)()
+		defer scimtest.LimitCPUTime(t, text)()
 		p, _, err := ParsePath(user, text, schema.Interop())
 		if err != nil {
 			if scimType(err) != schema.InvalidPath && scimType(err) != schema.InvalidFilter {
@@ -104,12 +104,12 @@ func FuzzPath(f *testing.F) {
 			return
 		}
 		canonical := p.String()
-		again, _, err := ParsePath(user, canonical, schema.Strict())
-		if err != nil && len(canonical) <= MaxLength && len(text) < MaxLength/2 && !tooDeep(err) {
+		reparsed, _, err := ParsePath(user, canonical, schema.Strict())
+		if err != nil && len(canonical) <= MaxLength && len(text) < MaxLength/2 && !isTooDeep(err) {
 			t.Fatalf("%q gives %s, which fails: %v", text, canonical, err)
 		}
-		if err == nil && (again.String() != canonical || again.Attr != p.Attr || again.URN != p.URN || again.Sub != p.Sub) {
-			t.Fatalf("%q gives %s, then %s", text, canonical, again)
+		if err == nil && (reparsed.String() != canonical || reparsed.Attr != p.Attr || reparsed.URN != p.URN || reparsed.Sub != p.Sub) {
+			t.Fatalf("%q gives %s, then %s", text, canonical, reparsed)
 		}
 	})
 }
@@ -119,14 +119,14 @@ func TestHostile(t *testing.T) {
 	user := schema.User()
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
 		for _, in := range scimtest.HostileFilters() {
-			done := scimtest.Within(t, in.Name)
+			done := scimtest.LimitCPUTime(t, in.Name)
 			if _, _, err := Parse(user, in.Text, d); err == nil || !isFilterError(err) {
 				t.Errorf("filter, %s: %v", in.Name, err)
 			}
 			done()
 		}
 		for _, in := range scimtest.HostilePaths() {
-			done := scimtest.Within(t, in.Name)
+			done := scimtest.LimitCPUTime(t, in.Name)
 			_, _, err := ParsePath(user, in.Text, d)
 			if readOnly := in.Name == "readOnly" || in.Name == "readOnly, deep"; (err == nil) != readOnly {
 				t.Errorf("path, %s: %v", in.Name, err)
@@ -134,7 +134,7 @@ func TestHostile(t *testing.T) {
 			done()
 		}
 	}
-	for _, in := range scimtest.BearableFilters() {
+	for _, in := range scimtest.ExtremeFilters() {
 		if _, _, err := Parse(user, in.Text, schema.Interop()); err != nil {
 			t.Errorf("filter, %s: %v", in.Name, err)
 		}

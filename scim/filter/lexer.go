@@ -20,40 +20,40 @@ type lexer struct {
 	text     string
 	pos      int
 	scimType string // of errors: invalidFilter or invalidPath
-	what     string // the word for the text in errors
+	label    string // the word for the text in errors
 }
 
-func (l *lexer) fail(format string, args ...any) error {
-	return l.failAt(l.pos, format, args...)
+func (l *lexer) errorf(format string, args ...any) error {
+	return l.errorfAt(l.pos, format, args...)
 }
 
-func (l *lexer) failAt(pos int, format string, args ...any) error {
+func (l *lexer) errorfAt(pos int, format string, args ...any) error {
 	at := utf8.RuneCountInString(l.text[:pos]) + 1
-	return schema.Fail(l.scimType, "", "%s, at character %d: %s", l.what, at, fmt.Sprintf(format, args...))
+	return schema.NewError(l.scimType, "", "%s, at character %d: %s", l.label, at, fmt.Sprintf(format, args...))
 }
 
-// check refuses a text that is too long, not UTF-8, or holds control characters,
+// validate refuses a text that is too long, not UTF-8, or holds control characters,
 // which a JSON string may only hold escaped.
-func (l *lexer) check() error {
+func (l *lexer) validate() error {
 	if len(l.text) > MaxLength {
-		return schema.Fail(l.scimType, "", "%s has %d bytes; at most %d are allowed", l.what, len(l.text), MaxLength)
+		return schema.NewError(l.scimType, "", "%s has %d bytes; at most %d are allowed", l.label, len(l.text), MaxLength)
 	}
 	if !utf8.ValidString(l.text) {
-		return schema.Fail(l.scimType, "", "%s is not valid UTF-8", l.what)
+		return schema.NewError(l.scimType, "", "%s is not valid UTF-8", l.label)
 	}
 	if at := strings.IndexFunc(l.text, func(c rune) bool { return c < ' ' && c != '\t' }); at >= 0 {
-		return l.failAt(at, "a control character")
+		return l.errorfAt(at, "a control character")
 	}
 	return nil
 }
 
-func (l *lexer) space() {
+func (l *lexer) skipSpace() {
 	for l.pos < len(l.text) && (l.text[l.pos] == ' ' || l.text[l.pos] == '\t') {
 		l.pos++
 	}
 }
 
-func (l *lexer) end() bool { return l.pos == len(l.text) }
+func (l *lexer) atEnd() bool { return l.pos == len(l.text) }
 
 // accept takes the byte if it is next.
 func (l *lexer) accept(c byte) bool {
@@ -64,8 +64,8 @@ func (l *lexer) accept(c byte) bool {
 	return false
 }
 
-// keyword takes the word, in any letter case, if it is next as a whole word.
-func (l *lexer) keyword(word string) bool {
+// acceptKeyword takes the word, in any letter case, if it is next as a whole word.
+func (l *lexer) acceptKeyword(word string) bool {
 	rest := l.text[l.pos:]
 	if len(rest) < len(word) || !strings.EqualFold(rest[:len(word)], word) {
 		return false
@@ -82,8 +82,8 @@ func isNameByte(c byte) bool {
 		c == '_' || c == '-' || c == '$' || c == '.' || c == ':'
 }
 
-// name takes an attribute name, with its URN if rt knows it.
-func (l *lexer) name(rt *schema.ResourceType) string {
+// scanName takes an attribute name, with its URN if rt knows it.
+func (l *lexer) scanName(rt *schema.ResourceType) string {
 	start := l.pos
 	if rt != nil {
 		if s, rest := rt.SplitURN(l.text[l.pos:]); s != nil {
@@ -96,7 +96,7 @@ func (l *lexer) name(rt *schema.ResourceType) string {
 	return l.text[start:l.pos]
 }
 
-func (l *lexer) quoted() (v any, text string, err error) {
+func (l *lexer) scanString() (v any, text string, err error) {
 	start := l.pos
 	for l.pos++; l.pos < len(l.text); l.pos++ {
 		switch l.text[l.pos] {
@@ -106,14 +106,14 @@ func (l *lexer) quoted() (v any, text string, err error) {
 			l.pos++
 			decoded, err := schema.DecodeJSON([]byte(l.text[start:l.pos]))
 			if err != nil {
-				return nil, "", l.failAt(start, "the value is not a JSON string; check its escapes")
+				return nil, "", l.errorfAt(start, "the value is not a JSON string; check its escapes")
 			}
 			text, _ = decoded.(string)
 			return text, text, nil
 		}
 	}
 	l.pos = len(l.text)
-	return nil, "", l.failAt(start, "the string is not closed by a double quote")
+	return nil, "", l.errorfAt(start, "the string is not closed by a double quote")
 }
 
 // The marks that word processors make of the two plain quotation marks.
@@ -122,9 +122,9 @@ const (
 	singleQuotes = "‘’‚‛‹›′"
 )
 
-// typographic takes a string between marks of a word processor, which may have
+// scanTypographicString takes a string between marks of a word processor, which may have
 // left one of the two as it was. ok is false where none begins, or none ends.
-func (l *lexer) typographic() (text string, ok bool) {
+func (l *lexer) scanTypographicString() (text string, ok bool) {
 	first, size := utf8.DecodeRuneInString(l.text[l.pos:])
 	for _, marks := range []string{doubleQuotes + `"`, singleQuotes + "'"} {
 		if !strings.ContainsRune(marks[:len(marks)-1], first) {

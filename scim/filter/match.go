@@ -44,45 +44,45 @@ func (n Or) match(o schema.Object) bool {
 
 func (n Not) match(o schema.Object) bool { return !n.Node.match(o) }
 
-func (n Present) match(o schema.Object) bool { return present(n.Ref, o) }
+func (n Present) match(o schema.Object) bool { return isPresent(n.Ref, o) }
 
-// present is the meaning of pr.
-func present(ref schema.Ref, o schema.Object) bool {
-	return some(ref, o, func(v any) bool { return !ref.Target().Empty(v) })
+// isPresent is the meaning of pr.
+func isPresent(ref schema.Ref, o schema.Object) bool {
+	return anyValue(ref, o, func(v any) bool { return !ref.Target().IsEmpty(v) })
 }
 
 func (n ValuePath) match(o schema.Object) bool {
-	return some(n.Ref, o, func(element any) bool { return MatchElement(n.Filter, element) })
+	return anyValue(n.Ref, o, func(element any) bool { return MatchElement(n.Filter, element) })
 }
 
 func (n Compare) match(o schema.Object) bool {
 	if n.Value == nil {
-		return present(n.Ref, o) == (n.Op == Ne)
+		return isPresent(n.Ref, o) == (n.Op == Ne)
 	}
 	if n.Value == false && n.Ref.URN == "" && n.Ref.Attr.Name == "primary" { // an element that does not say is not primary (RFC 7643 §2.4)
 		return schema.IsPrimary(o) == (n.Op == Ne)
 	}
 	if n.Op == Ne {
-		return !some(n.Ref, o, func(v any) bool { return n.holds(Eq, v) })
+		return !anyValue(n.Ref, o, func(v any) bool { return n.matchValue(Eq, v) })
 	}
-	return some(n.Ref, o, func(v any) bool { return n.holds(n.Op, v) })
+	return anyValue(n.Ref, o, func(v any) bool { return n.matchValue(n.Op, v) })
 }
 
-// Text returns the stored attribute whose one text decides a comparison, by Holds:
+// StringAttribute returns the stored attribute whose one text decides a comparison, by Holds:
 // a resource without it does not match. ok is false for comparisons that look at
 // more.
-func (n Compare) Text() (attribute string, ok bool) {
+func (n Compare) StringAttribute() (attribute string, ok bool) {
 	a := n.Ref.Attr
 	_, isText := n.Value.(string)
 	ok = isText && n.Op != Ne && n.Ref.URN == "" && n.Ref.Sub == nil && a.Type == schema.TypeString && !a.MultiValued && a.Stored()
 	return a.Name, ok
 }
 
-// Holds compares a text with the operand.
-func (n Compare) Holds(text string) bool { return n.holds(n.Op, text) }
+// MatchString compares a text with the operand.
+func (n Compare) MatchString(text string) bool { return n.matchValue(n.Op, text) }
 
-// some reports whether the test holds for one of the values that ref leads to.
-func some(ref schema.Ref, o schema.Object, test func(any) bool) bool {
+// anyValue reports whether the test holds for one of the values that ref leads to.
+func anyValue(ref schema.Ref, o schema.Object, test func(any) bool) bool {
 	if ref.URN != "" {
 		o, _ = o[ref.URN].(schema.Object)
 	}
@@ -92,17 +92,17 @@ func some(ref schema.Ref, o schema.Object, test func(any) bool) bool {
 	}
 	list, isList := v.([]any)
 	if !isList {
-		return someOf(ref.Sub, v, test)
+		return testValue(ref.Sub, v, test)
 	}
 	for _, element := range list {
-		if someOf(ref.Sub, element, test) {
+		if testValue(ref.Sub, element, test) {
 			return true
 		}
 	}
 	return false
 }
 
-func someOf(sub *schema.Attribute, v any, test func(any) bool) bool {
+func testValue(sub *schema.Attribute, v any, test func(any) bool) bool {
 	if sub == nil {
 		return test(v)
 	}
@@ -111,18 +111,18 @@ func someOf(sub *schema.Attribute, v any, test func(any) bool) bool {
 	return ok && test(inner)
 }
 
-// holds compares one stored value with the operand.
-func (n Compare) holds(op Op, v any) bool {
+// matchValue compares one stored value with the operand.
+func (n Compare) matchValue(op Op, v any) bool {
 	switch stored := v.(type) {
 	case bool:
 		return stored == n.Value
 	case json.Number:
 		operand, ok := n.Value.(json.Number)
-		return ok && ordered(op, compareNumbers(stored, operand))
+		return ok && satisfiesOrder(op, compareNumbers(stored, operand))
 	case string:
 		if !n.when.IsZero() {
 			at, ok := schema.ParseTime(stored)
-			return ok && ordered(op, at.Compare(n.when))
+			return ok && satisfiesOrder(op, at.Compare(n.when))
 		}
 		if n.Ref.Target().CaseExact {
 			return compareText(op, stored, n.folded)
@@ -144,11 +144,11 @@ func compareText(op Op, stored, operand string) bool {
 	case Ew:
 		return strings.HasSuffix(stored, operand)
 	}
-	return ordered(op, cmp.Compare(stored, operand))
+	return satisfiesOrder(op, cmp.Compare(stored, operand))
 }
 
-// ordered applies an operator to the outcome of a comparison.
-func ordered(op Op, order int) bool {
+// satisfiesOrder applies an operator to the outcome of a comparison.
+func satisfiesOrder(op Op, order int) bool {
 	switch op {
 	case Eq:
 		return order == 0

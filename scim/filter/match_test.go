@@ -8,7 +8,7 @@ import (
 	"domicile/scim/schema"
 )
 
-func object(t testing.TB, rt *schema.ResourceType, body string) schema.Object {
+func mustParseObject(t testing.TB, rt *schema.ResourceType, body string) schema.Object {
 	t.Helper()
 	o, _, err := schema.Parse(rt, []byte(body), schema.Interop())
 	if err != nil {
@@ -19,16 +19,16 @@ func object(t testing.TB, rt *schema.ResourceType, body string) schema.Object {
 
 func TestMatch(t *testing.T) {
 	rt := schema.User()
-	people := map[string]schema.Object{
-		"alice": object(t, rt, `{"userName":"Alice","externalId":"Ext-A","title":"Vice President","userType":"Employee","name":{"givenName":"Alice","familyName":"O'Malley"},"active":true,
+	users := map[string]schema.Object{
+		"alice": mustParseObject(t, rt, `{"userName":"Alice","externalId":"Ext-A","title":"Vice President","userType":"Employee","name":{"givenName":"Alice","familyName":"O'Malley"},"active":true,
 			"emails":[{"value":"alice@work.example.com","type":"work","primary":true},{"value":"alice@home.example.org","type":"home"}],
 			"`+enterprise+`":{"department":"Sales","manager":{"value":"m1"}}}`),
-		"bob":   object(t, rt, `{"userName":"bob","externalId":"ext-b","userType":"Intern","name":{"familyName":"Jensen"},"active":false,"emails":[{"value":"bob@work.example.org","type":"work"}]}`),
-		"carol": object(t, rt, `{"userName":"Carol","displayName":"Carol \"CJ\" Jørgensen"}`),
+		"bob":   mustParseObject(t, rt, `{"userName":"bob","externalId":"ext-b","userType":"Intern","name":{"familyName":"Jensen"},"active":false,"emails":[{"value":"bob@work.example.org","type":"work"}]}`),
+		"carol": mustParseObject(t, rt, `{"userName":"Carol","displayName":"Carol \"CJ\" Jørgensen"}`),
 	}
 	for name, at := range map[string]string{"alice": "2026-01-01T10:00:00Z", "bob": "2026-01-01T12:00:00+01:00", "carol": "2026-01-01T12:00:00Z"} {
-		people[name]["id"] = name
-		people[name]["meta"] = schema.Object{"resourceType": "User", "lastModified": at}
+		users[name]["id"] = name
+		users[name]["meta"] = schema.Object{"resourceType": "User", "lastModified": at}
 	}
 	tests := []struct{ filter, want string }{
 		{`userName eq "ALICE"`, "alice"}, {`externalId eq "Ext-A"`, "alice"}, {`externalId eq "ext-a"`, ""}, {`id eq "bob"`, "bob"}, {`id eq "BOB"`, ""},
@@ -57,7 +57,7 @@ func TestMatch(t *testing.T) {
 			continue
 		}
 		var found []string
-		for name, o := range people {
+		for name, o := range users {
 			if Match(n, o) {
 				found = append(found, name)
 			}
@@ -69,12 +69,12 @@ func TestMatch(t *testing.T) {
 	}
 }
 
-func TestMatch_custom(t *testing.T) {
+func TestMatch_supportsCustomAttributeTypes(t *testing.T) {
 	const urn = "urn:example:badge"
 	rt := schema.User().With(schema.Extension{Schema: &schema.Schema{ID: urn, Attributes: []schema.Attribute{
 		{Name: "number", Type: schema.TypeInteger}, {Name: "weight", Type: schema.TypeDecimal}, {Name: "tags", MultiValued: true}, {Name: "key_id", Type: schema.TypeBinary, CaseExact: true},
 	}}})
-	o := object(t, rt, `{"userName":"u","`+urn+`":{"number":9007199254740993,"weight":1.5,"tags":["Red","blue"],"key_id":"QUJD"}}`)
+	o := mustParseObject(t, rt, `{"userName":"u","`+urn+`":{"number":9007199254740993,"weight":1.5,"tags":["Red","blue"],"key_id":"QUJD"}}`)
 	for filter, want := range map[string]bool{
 		`number eq 9007199254740993`: true, `number eq 9007199254740992`: false, `number gt 9007199254740992`: true, `number lt -1`: false, `number ne 1`: true,
 		`weight eq 1.50`: true, `weight eq "1.50"`: true, `weight gt 1`: true, `weight le 1e999`: true, `weight ge 2`: false,
@@ -132,13 +132,13 @@ func TestSort(t *testing.T) {
 		t.Errorf("sideways: %v", err)
 	}
 	s, _ := ParseSort(rt, "meta.created", "descending")
-	if s.String() != "meta.created descending" || s.Member() != "meta" || s.IsZero() || !(Sort{}).IsZero() || (Sort{}).String() != "" {
+	if s.String() != "meta.created descending" || s.Attribute() != "meta" || s.IsZero() || !(Sort{}).IsZero() || (Sort{}).String() != "" {
 		t.Error("Sort")
 	}
 }
 
 func BenchmarkMatch(b *testing.B) {
-	o := object(b, schema.User(), `{"userName":"u","emails":[{"value":"Alice@work.example.com","type":"work"}],"active":true}`)
+	o := mustParseObject(b, schema.User(), `{"userName":"u","emails":[{"value":"Alice@work.example.com","type":"work"}],"active":true}`)
 	n, _, err := Parse(schema.User(), `active eq true and emails[type eq "work" and value co "example"]`, schema.Interop())
 	if err != nil {
 		b.Fatal(err)

@@ -33,7 +33,7 @@ func (op Op) String() string { return opNames[op] }
 // IsSubstring tells that what matches has the operand in it.
 func (op Op) IsSubstring() bool { return op == Co || op == Sw || op == Ew }
 
-func (op Op) isOrder() bool { return op >= Gt }
+func (op Op) isOrdering() bool { return op >= Gt }
 
 // Node is a parsed filter: And, Or, Not, Compare, Present or ValuePath. It is
 // immutable. String gives the canonical spelling, which parses to an equal Node.
@@ -66,8 +66,8 @@ type Compare struct {
 	when   time.Time
 }
 
-// setText makes a text the operand.
-func (n *Compare) setText(text string) {
+// setString makes a text the operand.
+func (n *Compare) setString(text string) {
 	n.Value, n.folded = text, text
 	if !n.Ref.Target().CaseExact {
 		n.folded = schema.Fold(text)
@@ -98,11 +98,11 @@ func (n Or) String() string {
 	})
 }
 
-func join(nodes []Node, word string, grouped func(Node) bool) string {
+func join(nodes []Node, word string, needsParens func(Node) bool) string {
 	parts := make([]string, len(nodes))
 	for i, child := range nodes {
 		parts[i] = child.String()
-		if grouped(child) {
+		if needsParens(child) {
 			parts[i] = "(" + parts[i] + ")"
 		}
 	}
@@ -114,12 +114,12 @@ func (n Not) String() string { return "not (" + n.Node.String() + ")" }
 func (n Present) String() string { return n.Ref.String() + " pr" }
 
 func (n Compare) String() string {
-	return n.Ref.String() + " " + n.Op.String() + " " + literal(n.Value)
+	return n.Ref.String() + " " + n.Op.String() + " " + formatLiteral(n.Value)
 }
 
 func (n ValuePath) String() string { return n.Ref.String() + "[" + n.Filter.String() + "]" }
 
-func literal(v any) string {
+func formatLiteral(v any) string {
 	switch v := v.(type) {
 	case string:
 		return string(schema.AppendString(nil, v))

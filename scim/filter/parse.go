@@ -24,8 +24,8 @@ func ParseRoot(types []*schema.ResourceType, text string, d schema.Dialect) ([]N
 	nodes := make([]Node, len(types))
 	var quirks schema.Quirks
 	for i := range types {
-		own := append([]*schema.ResourceType{types[i]}, slices.Delete(slices.Clone(types), i, i+1)...)
-		n, used, err := parse(own, text, d)
+		ordered := append([]*schema.ResourceType{types[i]}, slices.Delete(slices.Clone(types), i, i+1)...)
+		n, used, err := parse(ordered, text, d)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -36,27 +36,27 @@ func ParseRoot(types []*schema.ResourceType, text string, d schema.Dialect) ([]N
 }
 
 func parse(types []*schema.ResourceType, text string, d schema.Dialect) (Node, []schema.QuirkUse, error) {
-	p := parser{types: types, Lenience: schema.Lenience{Dialect: d}, lexer: lexer{text: text, scimType: schema.InvalidFilter, what: "filter"}}
-	n, err := p.whole()
+	p := parser{types: types, Lenience: schema.Lenience{Dialect: d}, lexer: lexer{text: text, scimType: schema.InvalidFilter, label: "filter"}}
+	n, err := p.parseFilter()
 	return n, p.Quirks, err
 }
 
-// whole reads the text to its end.
-func (p *parser) whole() (Node, error) {
-	if err := p.check(); err != nil {
+// parseFilter reads the text to its end.
+func (p *parser) parseFilter() (Node, error) {
+	if err := p.validate(); err != nil {
 		return nil, err
 	}
-	p.space()
-	if p.end() {
-		return nil, schema.Fail(schema.InvalidFilter, "", `the filter is empty; an example is userName eq "jo@example.com"`)
+	p.skipSpace()
+	if p.atEnd() {
+		return nil, schema.NewError(schema.InvalidFilter, "", `the filter is empty; an example is userName eq "jo@example.com"`)
 	}
-	n, err := p.or()
+	n, err := p.parseOr()
 	if err != nil {
 		return nil, err
 	}
-	p.space()
-	if !p.end() {
-		return nil, p.fail("and, or, or the end is expected, not %s", schema.Quote(p.text[p.pos:]))
+	p.skipSpace()
+	if !p.atEnd() {
+		return nil, p.errorf("and, or, or the end is expected, not %s", schema.Quote(p.text[p.pos:]))
 	}
 	return n, nil
 }
@@ -73,15 +73,15 @@ type parser struct {
 	terms   int
 }
 
-func (p *parser) or() (Node, error) {
-	return p.sequence("or", p.and, func(parts []Node) Node { return Or(parts) })
+func (p *parser) parseOr() (Node, error) {
+	return p.parseSequence("or", p.parseAnd, func(parts []Node) Node { return Or(parts) })
 }
 
-func (p *parser) and() (Node, error) {
-	return p.sequence("and", p.unary, func(parts []Node) Node { return And(parts) })
+func (p *parser) parseAnd() (Node, error) {
+	return p.parseSequence("and", p.parseUnary, func(parts []Node) Node { return And(parts) })
 }
 
-func (p *parser) sequence(word string, part func() (Node, error), combine func([]Node) Node) (Node, error) {
+func (p *parser) parseSequence(word string, part func() (Node, error), combine func([]Node) Node) (Node, error) {
 	var parts []Node
 	for {
 		n, err := part()
@@ -89,8 +89,8 @@ func (p *parser) sequence(word string, part func() (Node, error), combine func([
 			return nil, err
 		}
 		parts = append(parts, n)
-		p.space()
-		if !p.keyword(word) {
+		p.skipSpace()
+		if !p.acceptKeyword(word) {
 			break
 		}
 	}
@@ -100,16 +100,16 @@ func (p *parser) sequence(word string, part func() (Node, error), combine func([
 	return combine(parts), nil
 }
 
-func (p *parser) unary() (Node, error) {
-	p.space()
+func (p *parser) parseUnary() (Node, error) {
+	p.skipSpace()
 	if p.accept('(') {
-		return p.group(')', p.or)
+		return p.parseGroup(')', p.parseOr)
 	}
 	start := p.pos
-	if p.keyword("not") {
-		p.space()
+	if p.acceptKeyword("not") {
+		p.skipSpace()
 		if p.accept('(') {
-			n, err := p.group(')', p.or)
+			n, err := p.parseGroup(')', p.parseOr)
 			if err != nil {
 				return nil, err
 			}
@@ -117,52 +117,52 @@ func (p *parser) unary() (Node, error) {
 		}
 		p.pos = start
 	}
-	return p.term()
+	return p.parseTerm()
 }
 
-// group reads what is within brackets whose opening one was taken.
-func (p *parser) group(closing byte, inner func() (Node, error)) (Node, error) {
+// parseGroup reads what is within brackets whose opening one was taken.
+func (p *parser) parseGroup(closing byte, inner func() (Node, error)) (Node, error) {
 	opened := p.pos - 1
 	p.depth++
 	if p.depth > MaxDepth {
-		return nil, p.fail("more than %d levels of nesting", MaxDepth)
+		return nil, p.errorf("more than %d levels of nesting", MaxDepth)
 	}
 	n, err := inner()
 	if err != nil {
 		return nil, err
 	}
 	p.depth--
-	p.space()
+	p.skipSpace()
 	if p.accept(closing) {
 		return n, nil
 	}
-	if p.end() {
-		return nil, p.failAt(opened, "%q is not closed", p.text[opened:opened+1])
+	if p.atEnd() {
+		return nil, p.errorfAt(opened, "%q is not closed", p.text[opened:opened+1])
 	}
-	return nil, p.fail("%q, and or or is expected, not %s", string(closing), schema.Quote(p.text[p.pos:]))
+	return nil, p.errorf("%q, and or or is expected, not %s", string(closing), schema.Quote(p.text[p.pos:]))
 }
 
-func (p *parser) term() (Node, error) {
+func (p *parser) parseTerm() (Node, error) {
 	if p.terms++; p.terms > MaxTerms {
-		return nil, p.fail("more than %d comparisons", MaxTerms)
+		return nil, p.errorf("more than %d comparisons", MaxTerms)
 	}
 	start := p.pos
-	name := p.name(p.nameType())
+	name := p.scanName(p.typeForNames())
 	if name == "" {
-		return nil, p.fail("an attribute name is expected")
+		return nil, p.errorf("an attribute name is expected")
 	}
 	ref, err := p.resolve(start, name)
 	if err != nil {
 		return nil, err
 	}
-	p.space()
+	p.skipSpace()
 	if p.accept('[') {
-		return p.valuePath(start, ref)
+		return p.parseValuePath(start, ref)
 	}
-	return p.comparison(start, ref)
+	return p.parseComparison(start, ref)
 }
 
-func (p *parser) nameType() *schema.ResourceType {
+func (p *parser) typeForNames() *schema.ResourceType {
 	if p.element != nil {
 		return nil
 	}
@@ -176,23 +176,23 @@ func (p *parser) resolve(start int, name string) (schema.Ref, error) {
 		if sub := p.elementAttribute(p.element, name); sub != nil {
 			return schema.Ref{Attr: sub}, nil
 		}
-		return schema.Ref{}, p.failAt(start, "%s has no sub-attribute %s", p.element.Name, schema.Quote(name))
+		return schema.Ref{}, p.errorfAt(start, "%s has no sub-attribute %s", p.element.Name, schema.Quote(name))
 	}
 	for _, rt := range p.types {
 		ref, ok := p.Find(rt, name)
 		if !ok || ref.Attr == nil {
 			continue
 		}
-		if secret(ref) {
-			return schema.Ref{}, schema.Fail(schema.Sensitive, ref.String(), "%s cannot be filtered by, as it is secret", ref)
+		if isSecret(ref) {
+			return schema.Ref{}, schema.NewError(schema.Sensitive, ref.String(), "%s cannot be filtered by, as it is secret", ref)
 		}
 		return ref, nil
 	}
-	return schema.Ref{}, p.failAt(start, "%s", p.types[0].Unresolved(name))
+	return schema.Ref{}, p.errorfAt(start, "%s", p.types[0].ExplainUnresolved(name))
 }
 
-// secret reports whether a value, or what it is part of, is never shown.
-func secret(ref schema.Ref) bool {
+// isSecret reports whether a value, or what it is part of, is never shown.
+func isSecret(ref schema.Ref) bool {
 	return ref.Attr.Returned == schema.ReturnedNever || ref.Target().Returned == schema.ReturnedNever
 }
 
@@ -213,97 +213,97 @@ func (p *parser) elementAttribute(a *schema.Attribute, name string) *schema.Attr
 	return &value
 }
 
-// valuePath reads what follows attribute[, up to the closing bracket, and the
+// parseValuePath reads what follows attribute[, up to the closing bracket, and the
 // sub-attribute comparison that may follow it, which applies to the same
 // element.
-func (p *parser) valuePath(start int, ref schema.Ref) (Node, error) {
+func (p *parser) parseValuePath(start int, ref schema.Ref) (Node, error) {
 	if p.element != nil || ref.Sub != nil {
-		return nil, p.failAt(p.pos-1, "brackets may only follow an attribute, and not within brackets")
+		return nil, p.errorfAt(p.pos-1, "brackets may only follow an attribute, and not within brackets")
 	}
-	n, err := p.brackets(ref.Attr)
+	n, err := p.parseValueFilter(ref.Attr)
 	if err != nil {
 		return nil, err
 	}
 	after := p.pos
 	sub := p.elementAttribute(ref.Attr, "value")
-	switch p.space(); {
+	switch p.skipSpace(); {
 	case p.accept('.'):
-		name := p.name(nil)
+		name := p.scanName(nil)
 		if sub = p.elementAttribute(ref.Attr, name); sub == nil {
-			return nil, p.failAt(after+1, "%s has no sub-attribute %s", ref, schema.Quote(name))
+			return nil, p.errorfAt(after+1, "%s has no sub-attribute %s", ref, schema.Quote(name))
 		}
-	case sub == nil || !p.isOperator():
+	case sub == nil || !p.atOperator():
 		return ValuePath{Ref: ref, Filter: n}, nil
 	}
-	if !p.Grant(schema.SubAttributeAfterFilter, ref.String()) {
-		return nil, p.failAt(after, "a filter may not go on after brackets; put the condition within them")
+	if !p.Tolerate(schema.SubAttributeAfterFilter, ref.String()) {
+		return nil, p.errorfAt(after, "a filter may not go on after brackets; put the condition within them")
 	}
-	condition, err := p.comparison(start, schema.Ref{Attr: sub})
+	condition, err := p.parseComparison(start, schema.Ref{Attr: sub})
 	if err != nil {
 		return nil, err
 	}
 	return ValuePath{Ref: ref, Filter: And{n, condition}}, nil
 }
 
-// isOperator reports whether an operator is next.
-func (p *parser) isOperator() bool {
+// atOperator reports whether an operator is next.
+func (p *parser) atOperator() bool {
 	start := p.pos
 	defer func() { p.pos = start }()
-	return slices.ContainsFunc(append(opNames[:], "pr"), p.keyword)
+	return slices.ContainsFunc(append(opNames[:], "pr"), p.acceptKeyword)
 }
 
-// brackets reads the filter on the elements of an attribute.
-func (p *parser) brackets(a *schema.Attribute) (Node, error) {
+// parseValueFilter reads the filter on the elements of an attribute.
+func (p *parser) parseValueFilter(a *schema.Attribute) (Node, error) {
 	p.element = a
 	defer func() { p.element = nil }()
-	return p.group(']', p.or)
+	return p.parseGroup(']', p.parseOr)
 }
 
-// comparison reads the operator and operand that follow an attribute.
-func (p *parser) comparison(start int, ref schema.Ref) (Node, error) {
-	p.space()
+// parseComparison reads the operator and operand that follow an attribute.
+func (p *parser) parseComparison(start int, ref schema.Ref) (Node, error) {
+	p.skipSpace()
 	opStart := p.pos
-	word := p.name(nil)
+	word := p.scanName(nil)
 	if strings.EqualFold(word, "pr") {
 		return Present{Ref: ref}, nil
 	}
 	op := slices.IndexFunc(opNames[:], func(name string) bool { return strings.EqualFold(name, word) })
 	if op < 0 {
-		return nil, p.failAt(opStart, "an operator is expected (eq, ne, co, sw, ew, pr, gt, ge, lt, le), not %s", schema.Quote(word))
+		return nil, p.errorfAt(opStart, "an operator is expected (eq, ne, co, sw, ew, pr, gt, ge, lt, le), not %s", schema.Quote(word))
 	}
-	p.space()
-	v, text, err := p.operand(ref)
+	p.skipSpace()
+	v, text, err := p.parseOperand(ref)
 	if err != nil {
 		return nil, err
 	}
-	n, err := p.bind(ref, Op(op), v, text)
+	n, err := p.newComparison(ref, Op(op), v, text)
 	if err != nil {
-		return nil, p.failAt(start, "%s", err)
+		return nil, p.errorfAt(start, "%s", err)
 	}
 	return n, nil
 }
 
-// named is the full name of what is compared, also within brackets.
-func (p *parser) named(ref schema.Ref) string {
+// fullName is the full name of what is compared, also within brackets.
+func (p *parser) fullName(ref schema.Ref) string {
 	if p.element == nil {
 		return ref.String()
 	}
 	return p.element.Name + "." + ref.String()
 }
 
-// operand takes the literal that ref is compared with. text is what was written, without quotes; v is its
+// parseOperand takes the literal that ref is compared with. text is what was written, without quotes; v is its
 // JSON value, a string for an unquoted word.
-func (p *parser) operand(ref schema.Ref) (v any, text string, err error) {
+func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	start := p.pos
-	if p.end() {
-		return nil, "", p.fail("a value is expected, but the text ends")
+	if p.atEnd() {
+		return nil, "", p.errorf("a value is expected, but the text ends")
 	}
 	if p.text[p.pos] == '"' {
-		return p.quoted()
+		return p.scanString()
 	}
-	if text, ok := p.typographic(); ok {
-		if !p.Grant(schema.TypographicQuotes, p.named(ref)) {
-			return nil, "", p.failAt(start, `the value %s must be in plain double quotes`, schema.Quote(text))
+	if text, ok := p.scanTypographicString(); ok {
+		if !p.Tolerate(schema.TypographicQuotes, p.fullName(ref)) {
+			return nil, "", p.errorfAt(start, `the value %s must be in plain double quotes`, schema.Quote(text))
 		}
 		return text, text, nil
 	}
@@ -313,7 +313,7 @@ func (p *parser) operand(ref schema.Ref) (v any, text string, err error) {
 	text = p.text[start:p.pos]
 	switch text {
 	case "":
-		return nil, "", p.fail("a value is expected")
+		return nil, "", p.errorf("a value is expected")
 	case "true":
 		return true, text, nil
 	case "false":
@@ -326,18 +326,18 @@ func (p *parser) operand(ref schema.Ref) (v any, text string, err error) {
 			return n, text, nil
 		}
 	}
-	if text[0] == '\'' || strings.ContainsAny(text, notInLiterals) || !p.Grant(schema.UnquotedLiteral, p.named(ref)) {
-		return nil, "", p.failAt(start, `the value %s must be in double quotes`, schema.Quote(text))
+	if text[0] == '\'' || strings.ContainsAny(text, invalidUnquotedChars) || !p.Tolerate(schema.UnquotedLiteral, p.fullName(ref)) {
+		return nil, "", p.errorfAt(start, `the value %s must be in double quotes`, schema.Quote(text))
 	}
 	return text, text, nil
 }
 
-// notInLiterals are characters that show that a value without quotes was quoted or filled in by other rules. An empty result
+// invalidUnquotedChars are characters that show that a value without quotes was quoted or filled in by other rules. An empty result
 // would be the wrong answer to such a filter.
-const notInLiterals = "%&;{}<>`´" + doubleQuotes + singleQuotes
+const invalidUnquotedChars = "%&;{}<>`´" + doubleQuotes + singleQuotes
 
-// bind checks that a comparison makes sense and prepares its operand.
-func (p *parser) bind(ref schema.Ref, op Op, v any, text string) (Node, error) {
+// newComparison checks that a comparison makes sense and prepares its operand.
+func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node, error) {
 	if a := ref.Target(); a.Type == schema.TypeComplex {
 		value := a.Sub("value")
 		if value == nil {
@@ -355,10 +355,10 @@ func (p *parser) bind(ref schema.Ref, op Op, v any, text string) (Node, error) {
 	}
 	switch a.Type {
 	case schema.TypeBoolean:
-		return p.bindBoolean(n)
+		return p.checkBooleanComparison(n)
 	case schema.TypeInteger, schema.TypeDecimal:
 		_, quoted := v.(string)
-		if number, ok := schema.NumberText(text); quoted && ok && p.Grant(schema.NumberForText, p.named(ref)) {
+		if number, ok := schema.ParseNumber(text); quoted && ok && p.Tolerate(schema.NumberForText, p.fullName(ref)) {
 			n.Value = number
 		}
 		if _, ok := n.Value.(json.Number); !ok || op.IsSubstring() {
@@ -366,35 +366,35 @@ func (p *parser) bind(ref schema.Ref, op Op, v any, text string) (Node, error) {
 		}
 		return n, nil
 	case schema.TypeBinary:
-		if op.isOrder() {
+		if op.isOrdering() {
 			return nil, errors.New(ref.String() + " is binary and has no order")
 		}
 	}
-	if _, ok := v.(string); !ok && !p.Grant(schema.UnquotedLiteral, p.named(ref)) {
+	if _, ok := v.(string); !ok && !p.Tolerate(schema.UnquotedLiteral, p.fullName(ref)) {
 		return nil, errors.New(ref.String() + " is text; its value must be in double quotes")
 	}
-	n.setText(text)
+	n.setString(text)
 	if a.Type == schema.TypeDateTime && !op.IsSubstring() {
 		at, ok := schema.ParseTime(text)
 		if !ok {
 			return nil, errors.New(ref.String() + " is a date and time; write it as in 2026-01-31T12:00:00Z")
 		}
-		kept, isExact := schema.WriteTime(text, at)
+		normalized, isExact := schema.FormatTime(text, at)
 		if !isExact {
-			p.Grant(schema.LooseTime, p.named(ref)) // to note it: a question changes nothing, so every profile reads it
+			p.Tolerate(schema.LooseTime, p.fullName(ref)) // to note it: a question changes nothing, so every profile reads it
 		}
-		n.setText(kept)
+		n.setString(normalized)
 		n.when = at
 	}
 	return n, nil
 }
 
-func (p *parser) bindBoolean(n Compare) (Node, error) {
+func (p *parser) checkBooleanComparison(n Compare) (Node, error) {
 	if n.Op != Eq && n.Op != Ne {
 		return nil, errors.New(n.Ref.String() + " is a boolean; it has eq, ne and pr only")
 	}
 	if text, ok := n.Value.(string); ok {
-		if b, ok := schema.BooleanText(text); ok && p.Grant(schema.TextForBoolean, p.named(n.Ref)) {
+		if b, ok := schema.ParseBool(text); ok && p.Tolerate(schema.TextForBoolean, p.fullName(n.Ref)) {
 			n.Value = b
 		}
 	}

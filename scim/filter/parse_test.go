@@ -61,9 +61,9 @@ func TestParse(t *testing.T) {
 			if n.String() != test.want {
 				t.Errorf("got %s, want %s", n, test.want)
 			}
-			again, _, err := Parse(rt, n.String(), schema.Strict())
-			if err != nil || again.String() != n.String() {
-				t.Errorf("%s does not round-trip: %v, %v", n, again, err)
+			reparsed, _, err := Parse(rt, n.String(), schema.Strict())
+			if err != nil || reparsed.String() != n.String() {
+				t.Errorf("%s does not round-trip: %v, %v", n, reparsed, err)
 			}
 		})
 	}
@@ -204,7 +204,7 @@ func TestParsePath(t *testing.T) {
 	}
 }
 
-func TestEquality(t *testing.T) {
+func TestFindEquality(t *testing.T) {
 	tests := []struct {
 		text        string
 		paths       []string
@@ -228,14 +228,14 @@ func TestEquality(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		path, value, ok := Equality(n, test.paths...)
+		path, value, ok := FindEquality(n, test.paths...)
 		if path != test.path || value != test.value || ok != (test.path != "") {
 			t.Errorf("%s: got %q %q %v", test.text, path, value, ok)
 		}
 	}
 }
 
-func TestMembers(t *testing.T) {
+func TestAttributes(t *testing.T) {
 	for text, want := range map[string][]string{
 		`members eq "x"`: {"members"}, `MEMBERS[value eq "x"]`: {"members"}, `not (displayName eq "x" or members pr)`: {"displayName", "members"},
 		`id eq "1" and members.value eq "x" and id pr`: {"id", "members"}, `meta.created pr`: {"meta"},
@@ -244,12 +244,12 @@ func TestMembers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := Members(n); !slices.Equal(got, want) {
+		if got := Attributes(n); !slices.Equal(got, want) {
 			t.Errorf("%s: %q", text, got)
 		}
 	}
 	n, _, err := Parse(schema.User(), schema.EnterpriseURN+`:manager.value pr`, schema.Interop())
-	if got := Members(n); err != nil || !slices.Equal(got, []string{schema.EnterpriseURN}) {
+	if got := Attributes(n); err != nil || !slices.Equal(got, []string{schema.EnterpriseURN}) {
 		t.Errorf("an extension: %q, %v", got, err)
 	}
 }

@@ -6,14 +6,14 @@ import (
 	"domicile/scim/schema"
 )
 
-// Equality finds a condition attribute eq "text" that every match must satisfy:
+// FindEquality finds a condition attribute eq "text" that every match must satisfy:
 // the filter itself, or a part of its top-level and, also within brackets. When
 // paths are given, only they count, and the one named first is preferred, so
 // that the caller can name its indexes in order of selectivity. path is
 // canonical: userName, emails.value, urn:…:User:manager.value. value is as the
 // client wrote it; compare it under the attribute's letter case rule.
-func Equality(n Node, paths ...string) (path, value string, ok bool) {
-	found := equalities(n, "", nil)
+func FindEquality(n Node, paths ...string) (path, value string, ok bool) {
+	found := appendEqualities(n, "", nil)
 	if len(paths) == 0 && len(found) > 0 {
 		return found[0].path, found[0].value, true
 	}
@@ -29,17 +29,17 @@ func Equality(n Node, paths ...string) (path, value string, ok bool) {
 
 type equality struct{ path, value string }
 
-func equalities(n Node, within string, out []equality) []equality {
+func appendEqualities(n Node, prefix string, out []equality) []equality {
 	switch n := n.(type) {
 	case And:
 		for _, child := range n {
-			out = equalities(child, within, out)
+			out = appendEqualities(child, prefix, out)
 		}
 	case ValuePath:
-		return equalities(n.Filter, n.Ref.String()+".", out)
+		return appendEqualities(n.Filter, n.Ref.String()+".", out)
 	case Compare:
 		if text, isText := n.Value.(string); isText && n.Op == Eq {
-			out = append(out, equality{within + n.Ref.String(), text})
+			out = append(out, equality{prefix + n.Ref.String(), text})
 		}
 	}
 	return out
@@ -48,7 +48,7 @@ func equalities(n Node, within string, out []equality) []equality {
 // Equal is the filter attribute eq "text".
 func Equal(a *schema.Attribute, text string) Compare {
 	n := Compare{Ref: schema.Ref{Attr: a}, Op: Eq}
-	n.setText(text)
+	n.setString(text)
 	return n
 }
 
@@ -88,11 +88,11 @@ func Values(n Node, name string) (values []string, ok bool) {
 	return nil, false
 }
 
-// Terms counts the comparisons of a filter.
-func Terms(n Node) int {
+// CountTerms counts the comparisons of a filter.
+func CountTerms(n Node) int {
 	sum := func(nodes []Node) (total int) {
 		for _, child := range nodes {
-			total += Terms(child)
+			total += CountTerms(child)
 		}
 		return total
 	}
@@ -102,20 +102,20 @@ func Terms(n Node) int {
 	case Or:
 		return sum(n)
 	case Not:
-		return Terms(n.Node)
+		return CountTerms(n.Node)
 	case ValuePath:
-		return Terms(n.Filter)
+		return CountTerms(n.Filter)
 	}
 	return 1
 }
 
-// Members lists what of a resource a filter looks at, each once: names of common
+// Attributes lists what of a resource a filter looks at, each once: names of common
 // and core attributes, and URNs of extensions.
-func Members(n Node) []string {
+func Attributes(n Node) []string {
 	var names []string
 	var walk func(n Node)
-	look := func(ref schema.Ref) {
-		if name := member(ref); !slices.Contains(names, name) {
+	add := func(ref schema.Ref) {
+		if name := topLevelKey(ref); !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -132,19 +132,19 @@ func Members(n Node) []string {
 		case Not:
 			walk(n.Node)
 		case Present:
-			look(n.Ref)
+			add(n.Ref)
 		case Compare:
-			look(n.Ref)
+			add(n.Ref)
 		case ValuePath:
-			look(n.Ref)
+			add(n.Ref)
 		}
 	}
 	walk(n)
 	return names
 }
 
-// member is the member of a resource that a path leads into.
-func member(ref schema.Ref) string {
+// topLevelKey is the member of a resource that a path leads into.
+func topLevelKey(ref schema.Ref) string {
 	if ref.URN != "" {
 		return ref.URN
 	}

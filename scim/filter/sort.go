@@ -24,17 +24,17 @@ func ParseSort(rt *schema.ResourceType, sortBy, sortOrder string) (Sort, error) 
 		return Sort{}, nil
 	}
 	ref, ok := rt.Find(sortBy)
-	if !ok || ref.Attr == nil || secret(ref) {
-		return Sort{}, schema.Fail(schema.InvalidPath, "", "sortBy: %s", rt.Unresolved(sortBy))
+	if !ok || ref.Attr == nil || isSecret(ref) {
+		return Sort{}, schema.NewError(schema.InvalidPath, "", "sortBy: %s", rt.ExplainUnresolved(sortBy))
 	}
 	if a := ref.Target(); a.Type == schema.TypeComplex {
 		if ref.Sub = a.Sub("value"); ref.Sub == nil {
-			return Sort{}, schema.Fail(schema.InvalidPath, "", "sortBy: %s is complex; name a sub-attribute", ref)
+			return Sort{}, schema.NewError(schema.InvalidPath, "", "sortBy: %s is complex; name a sub-attribute", ref)
 		}
 	}
 	s := Sort{ref: ref, descending: strings.EqualFold(sortOrder, "descending")}
 	if !s.descending && sortOrder != "" && !strings.EqualFold(sortOrder, "ascending") {
-		return Sort{}, schema.Fail(schema.InvalidValue, "", "sortOrder must be ascending or descending, not %s", schema.Quote(sortOrder))
+		return Sort{}, schema.NewError(schema.InvalidValue, "", "sortOrder must be ascending or descending, not %s", schema.Quote(sortOrder))
 	}
 	return s, nil
 }
@@ -42,13 +42,13 @@ func ParseSort(rt *schema.ResourceType, sortBy, sortOrder string) (Sort, error) 
 // IsZero tells that no order was asked for.
 func (s Sort) IsZero() bool { return s.ref.Attr == nil }
 
-// Member is what of a resource the order looks at, as in Members; empty where no
+// Attribute is what of a resource the order looks at, as in Members; empty where no
 // order was asked for.
-func (s Sort) Member() string {
+func (s Sort) Attribute() string {
 	if s.IsZero() {
 		return ""
 	}
-	return member(s.ref)
+	return topLevelKey(s.ref)
 }
 
 // String returns the order in canonical form, to bind a cursor to.
@@ -78,17 +78,17 @@ func (s Sort) Key(o schema.Object) Key {
 	if s.ref.URN != "" {
 		o, _ = o[s.ref.URN].(schema.Object)
 	}
-	v := preferred(o[s.ref.Attr.Name])
+	v := sortValue(o[s.ref.Attr.Name])
 	if s.ref.Sub != nil {
 		inner, _ := v.(schema.Object)
 		v = inner[s.ref.Sub.Name]
 	}
-	return s.key(v)
+	return s.keyForValue(v)
 }
 
-// Sample returns the smallest resource that has the same key as o: what a cursor
+// MinimalObject returns the smallest resource that has the same key as o: what a cursor
 // carries of it.
-func (s Sort) Sample(o schema.Object) schema.Object {
+func (s Sort) MinimalObject(o schema.Object) schema.Object {
 	if s.IsZero() {
 		return schema.Object{}
 	}
@@ -96,7 +96,7 @@ func (s Sort) Sample(o schema.Object) schema.Object {
 	if s.ref.URN != "" {
 		from, _ = o[s.ref.URN].(schema.Object)
 	}
-	v := preferred(from[s.ref.Attr.Name])
+	v := sortValue(from[s.ref.Attr.Name])
 	if s.ref.Sub != nil {
 		inner, _ := v.(schema.Object)
 		v = schema.Object{}
@@ -114,15 +114,15 @@ func (s Sort) Sample(o schema.Object) schema.Object {
 	return sample
 }
 
-// preferred is what stands for a value under an order.
-func preferred(v any) any {
+// sortValue is what stands for a value under an order.
+func sortValue(v any) any {
 	if list, ok := v.([]any); ok {
 		return schema.Preferred(list)
 	}
 	return v
 }
 
-func (s Sort) key(v any) Key {
+func (s Sort) keyForValue(v any) Key {
 	switch v := v.(type) {
 	case string:
 		a := s.ref.Target()

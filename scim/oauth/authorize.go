@@ -17,8 +17,8 @@ const (
 	maxState      = 4000
 )
 
-// parameters are those of an authorization request that the page sends back when the person has decided.
-var parameters = []string{
+// forwardedParams are those of an authorization request that the page sends back when the person has decided.
+var forwardedParams = []string{
 	"response_type", "client_id", "redirect_uri", "scope", "state", "code_challenge", "code_challenge_method",
 }
 
@@ -30,119 +30,119 @@ const (
 	FieldDeny = "deny"
 )
 
-// Question is an authorization request that a person can decide.
-type Question struct {
+// ConsentRequest is an authorization request that a person can decide.
+type ConsentRequest struct {
 	Organization string     // its name
 	Client       string     // its name
 	Redirect     *url.URL   // where the answer will go; its host is worth showing
 	Parameters   url.Values // to be sent back with the decision
 
-	client    *directory.SCIMClient
-	named     bool
-	challenge string
+	client           *directory.SCIMClient
+	explicitRedirect bool
+	challenge        string
 }
 
 // Authorize checks an authorization request (RFC 6749 §4.1.1). Errors: *authserver.Error, with Redirect where the client may be told;
 // KindUnavailable.
-func (s *Service) Authorize(ctx context.Context, values url.Values) (q *Question, err error) {
-	defer s.count("authorize", &err)
-	view, err := s.view(ctx)
+func (s *Service) Authorize(ctx context.Context, values url.Values) (q *ConsentRequest, err error) {
+	defer s.countRequest("authorize", &err)
+	view, err := s.confirmedView(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return s.question(view, values)
+	return s.validateAuthorization(view, values)
 }
 
 // ErrApproval says that an approval is not good, and that another one may be entered.
 var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
-	"this approval code is not accepted: it is of another client, was used before, or is older than %d minutes", int(ApprovalLife.Minutes()))
+	"this approval code is not accepted: it is of another client, was used before, or is older than %d minutes", int(ApprovalTTL.Minutes()))
 
 // Decide answers an authorization request with what a person decided on the page: it gives the address that the browser is
 // to go to, with a code or with access_denied. Errors are those of Authorize, and ErrApproval.
 func (s *Service) Decide(ctx context.Context, values url.Values) (location string, err error) {
-	defer s.count("decide", &err)
-	view, err := s.view(ctx)
+	defer s.countRequest("decide", &err)
+	view, err := s.confirmedView(ctx)
 	if err != nil {
 		return "", err
 	}
-	q, err := s.question(view, values)
+	q, err := s.validateAuthorization(view, values)
 	if err != nil {
 		return "", err
 	}
 	if values.Has(FieldDeny) {
-		return "", s.redirected(q, authserver.Refuse(authserver.CodeAccessDenied, "the owner did not approve"))
+		return "", s.withRedirect(q, authserver.NewError(authserver.CodeAccessDenied, "the owner did not approve"))
 	}
 	var a approval
-	err = openFor(s.approvals, q.client, values.Get(FieldApproval), &a)
-	if err != nil || s.now() >= a.Expires || view.TransactionUsed(a.used()) {
+	err = openForClient(s.approvals, q.client, values.Get(FieldApproval), &a)
+	if err != nil || s.now() >= a.Expires || view.TransactionUsed(a.replayHash()) {
 		return "", ErrApproval
 	}
 	sum := sha256.Sum256([]byte(q.Redirect.String()))
-	text, err := s.codes.SealJSON(code{
-		Approval: a, Redirect: sum[:], Named: q.named, Challenge: q.challenge,
-		Expires: s.now() + directory.Time(CodeLife.Microseconds()),
-	}, placeOf(q.client))
-	return s.answer(q, url.Values{"code": {text}}), err
+	text, err := s.codes.SealJSON(authorizationCode{
+		Approval: a, Redirect: sum[:], ExplicitRedirect: q.explicitRedirect, Challenge: q.challenge,
+		Expires: s.now() + directory.Time(CodeTTL.Microseconds()),
+	}, clientAAD(q.client))
+	return s.responseURL(q, url.Values{"code": {text}}), err
 }
 
-// question checks everything about the request. What is wrong before the redirect URI is known to be the client's is for
+// validateAuthorization checks everything about the request. What is wrong before the redirect URI is known to be the client's is for
 // the person; what is wrong after is for the client.
-func (s *Service) question(view *state.View, values url.Values) (*Question, error) {
-	if err := authserver.Once(values); err != nil {
+func (s *Service) validateAuthorization(view *state.View, values url.Values) (*ConsentRequest, error) {
+	if err := authserver.RejectDuplicates(values); err != nil {
 		return nil, err
 	}
 	client, ok := view.SCIMClient(directory.SCIMClientID(values.Get("client_id")))
 	if !ok {
-		return nil, authserver.Refuse(authserver.CodeInvalidClient, "there is no client with this client_id in this region")
+		return nil, authserver.NewError(authserver.CodeInvalidClient, "there is no client with this client_id in this region")
 	}
-	redirect, err := redirectOf(client, values.Get("redirect_uri"))
+	redirect, err := resolveRedirectURI(client, values.Get("redirect_uri"))
 	if err != nil {
 		return nil, err
 	}
-	q := &Question{
+	q := &ConsentRequest{
 		Client: client.Name, Redirect: redirect, Parameters: make(url.Values), client: client,
-		named: values.Get("redirect_uri") != "", challenge: values.Get("code_challenge"),
+		explicitRedirect: values.Get("redirect_uri") != "", challenge: values.Get("code_challenge"),
 	}
-	for _, name := range parameters {
+	for _, name := range forwardedParams {
 		if values.Has(name) {
 			q.Parameters.Set(name, values.Get(name))
 		}
 	}
 	if len(values.Get("state")) > maxState {
 		q.Parameters.Del("state")
-		return nil, s.redirected(q, authserver.Refuse(authserver.CodeInvalidRequest, "state must have at most %d characters", maxState))
+		return nil, s.withRedirect(q, authserver.NewError(authserver.CodeInvalidRequest, "state must have at most %d characters", maxState))
 	}
-	if fault := answerable(values); fault != nil {
-		return nil, s.redirected(q, fault)
+	if oauthErr := validateResponseTypeAndPKCE(values); oauthErr != nil {
+		return nil, s.withRedirect(q, oauthErr)
 	}
-	if fault := served(view, client.Organization); fault != nil {
-		return nil, s.redirected(q, fault)
+	if oauthErr := checkSCIMEnabled(view, client.Organization); oauthErr != nil {
+		return nil, s.withRedirect(q, oauthErr)
 	}
 	o, _ := view.Organization(client.Organization)
 	q.Organization = o.Record().Name
 	return q, nil
 }
 
-// redirectOf returns the redirect URI, which must be one of the client's, byte by byte (RFC 9700 §2.1). A client that has
+// resolveRedirectURI returns the redirect URI, which must be one of the client's, byte by byte (RFC 9700 §2.1). A client that has
 // only one need not name it (RFC 6749 §3.1.2.3).
-func redirectOf(c *directory.SCIMClient, uri string) (*url.URL, error) {
+func resolveRedirectURI(c *directory.SCIMClient, uri string) (*url.URL, error) {
 	if uri == "" && len(c.RedirectURIs) == 1 {
 		uri = c.RedirectURIs[0]
 	}
-	if !c.Redirects(uri) {
-		return nil, authserver.Refuse(authserver.CodeInvalidRequest, "redirect_uri is not one of those that were registered for this client")
+	if !c.HasRedirectURI(uri) {
+		return nil, authserver.NewError(authserver.CodeInvalidRequest, "redirect_uri is not one of those that were registered for this client")
 	}
 	parsed, err := url.Parse(uri)
 	if err != nil {
-		return nil, authserver.Refuse(authserver.CodeInvalidRequest, "redirect_uri is no address")
+		return nil, authserver.NewError(authserver.CodeInvalidRequest, "redirect_uri is no address")
 	}
 	return parsed, nil
 }
 
-// answerable checks what the client asks for.
-func answerable(values url.Values) *authserver.Error {
+// validateResponseTypeAndPKCE checks what the client asks for.
+func validateResponseTypeAndPKCE(values url.Values) *authserver.Error {
 	if values.Get("response_type") != "code" {
-		return authserver.Refuse(authserver.CodeUnsupportedResponse, "response_type must be code")
+		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be code")
 	}
 	challenge, method := values.Get("code_challenge"), values.Get("code_challenge_method")
 	if challenge == "" && method == "" {
@@ -150,23 +150,23 @@ func answerable(values url.Values) *authserver.Error {
 	}
 	// Without a method the challenge would be the verifier itself (RFC 7636 §4.3), which protects nobody.
 	if method != methodS256 {
-		return authserver.Refuse(authserver.CodeInvalidRequest, "code_challenge_method must be S256")
+		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge_method must be S256")
 	}
 	if raw, err := base64.RawURLEncoding.Strict().DecodeString(challenge); err != nil || len(raw) != challengeSize {
-		return authserver.Refuse(authserver.CodeInvalidRequest, "code_challenge must be a SHA-256 in base64url: 43 characters")
+		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge must be a SHA-256 in base64url: 43 characters")
 	}
 	return nil
 }
 
-// redirected gives an error the address that tells the client.
-func (s *Service) redirected(q *Question, e *authserver.Error) *authserver.Error {
-	e.Redirect = s.answer(q, url.Values{"error": {string(e.Code)}, "error_description": {e.Detail}})
+// withRedirect gives an error the address that tells the client.
+func (s *Service) withRedirect(q *ConsentRequest, e *authserver.Error) *authserver.Error {
+	e.Redirect = s.responseURL(q, url.Values{"error": {string(e.Code)}, "error_description": {e.Detail}})
 	return e
 }
 
-// answer returns the address of an authorization response: what the client sent as its state is echoed, and the issuer says
+// responseURL returns the address of an authorization response: what the client sent as its state is echoed, and the issuer says
 // who answers (RFC 9207 §2).
-func (s *Service) answer(q *Question, values url.Values) string {
+func (s *Service) responseURL(q *ConsentRequest, values url.Values) string {
 	if q.Parameters.Has("state") {
 		values.Set("state", q.Parameters.Get("state"))
 	}

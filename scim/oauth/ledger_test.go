@@ -32,24 +32,24 @@ type harness struct {
 	t testing.TB
 }
 
-func identity() state.Identity { return state.Identity{Region: "eu", Cluster: "cluster-1"} }
+func testIdentity() state.Identity { return state.Identity{Region: "eu", Cluster: "cluster-1"} }
 
 func newHarness(t testing.TB) *harness {
-	h := &harness{t: t, Ledger: fsmtest.New(t, identity(), command.MaxLevel)}
-	h.Service = h.node(seal.GenerateKeyring())
+	h := &harness{t: t, Ledger: fsmtest.New(t, testIdentity(), command.MaxLevel)}
+	h.Service = h.newNode(seal.GenerateKeyring())
 	for _, org := range []directory.OrganizationID{acme, globex} {
-		h.organization(org, func(*command.OrganizationFields) {}, true)
+		h.putOrganization(org, func(*command.OrganizationFields) {}, true)
 	}
-	h.client(acme, okta, callback, "https://idp.example/other")
-	h.client(acme, daemon)
-	h.client(globex, outsider, callback)
+	h.createClient(acme, okta, callback, "https://idp.example/other")
+	h.createClient(acme, daemon)
+	h.createClient(globex, outsider, callback)
 	return h
 }
 
-// node makes a service of the same region.
-func (h *harness) node(ring *seal.Keyring) *oauth.Service {
+// newNode makes a service of the same region.
+func (h *harness) newNode(ring *seal.Keyring) *oauth.Service {
 	return oauth.New(oauth.Deps{
-		Proposer: h, Viewer: h, Keyring: ring, Identity: identity(), NewID: seal.NewID, Now: h.Now,
+		Proposer: h, Viewer: h, Keyring: ring, Identity: testIdentity(), NewID: seal.NewID, Now: h.Now,
 		Region: directory.Region{ID: "eu", Name: "European Union", URL: issuer},
 	})
 }
@@ -57,8 +57,8 @@ func (h *harness) node(ring *seal.Keyring) *oauth.Service {
 // Now is the ledger's, not the service's way to ask for it.
 func (h *harness) Now() time.Time { return h.Ledger.Now() }
 
-// organization creates or changes an organization whose SCIM is active, but for what change does.
-func (h *harness) organization(id directory.OrganizationID, change func(*command.OrganizationFields), create bool) {
+// putOrganization creates or changes an organization whose SCIM is active, but for what change does.
+func (h *harness) putOrganization(id directory.OrganizationID, change func(*command.OrganizationFields), create bool) {
 	h.t.Helper()
 	fields := command.OrganizationFields{
 		Slug: string(id), Name: "The " + string(id) + " company", RootEmail: "root@" + string(id) + ".example",
@@ -66,26 +66,26 @@ func (h *harness) organization(id directory.OrganizationID, change func(*command
 	}
 	change(&fields)
 	if create {
-		h.Must(id, &command.CreateOrganization{OrganizationFields: fields})
+		h.MustApply(id, &command.CreateOrganization{OrganizationFields: fields})
 		return
 	}
 	o, _ := h.FSM.View().Organization(id)
-	h.Must(id, &command.UpdateOrganization{ExpectVersion: o.Record().Version, OrganizationFields: fields})
+	h.MustApply(id, &command.UpdateOrganization{ExpectVersion: o.Record().Version, OrganizationFields: fields})
 }
 
-func (h *harness) client(org directory.OrganizationID, id directory.SCIMClientID, uris ...string) {
+func (h *harness) createClient(org directory.OrganizationID, id directory.SCIMClientID, uris ...string) {
 	h.t.Helper()
-	h.Must(org, &command.CreateSCIMClient{ID: id, Name: "Client " + string(id), SecretHash: seal.HashToken(secret), RedirectURIs: uris})
+	h.MustApply(org, &command.CreateSCIMClient{ID: id, Name: "Client " + string(id), SecretHash: seal.HashToken(secret), RedirectURIs: uris})
 }
 
-// opens reports whether a token authenticates SCIM requests.
-func (h *harness) opens(token seal.Secret) bool {
+// isValidSCIMToken reports whether a token authenticates SCIM requests.
+func (h *harness) isValidSCIMToken(token seal.Secret) bool {
 	row, ok := h.FSM.View().TokenByHash(seal.HashToken(token.Reveal()))
-	return ok && row.Opens(directory.Time(h.Now().UnixMicro()))
+	return ok && row.CanAuthenticate(directory.Time(h.Now().UnixMicro()))
 }
 
-// form is a form of pairs.
-func form(pairs ...string) url.Values {
+// formValues is a form of pairs.
+func formValues(pairs ...string) url.Values {
 	values := make(url.Values)
 	for i := 0; i < len(pairs); i += 2 {
 		values.Add(pairs[i], pairs[i+1])
@@ -93,7 +93,7 @@ func form(pairs ...string) url.Values {
 	return values
 }
 
-// by adds the credentials of a client to a form.
-func by(client directory.SCIMClientID, pairs ...string) authserver.Request {
-	return authserver.Request{Form: form(append(pairs, "client_id", string(client), "client_secret", secret)...)}
+// clientRequest adds the credentials of a client to a form.
+func clientRequest(client directory.SCIMClientID, pairs ...string) authserver.Request {
+	return authserver.Request{Form: formValues(append(pairs, "client_id", string(client), "client_secret", secret)...)}
 }

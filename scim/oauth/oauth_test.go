@@ -23,9 +23,9 @@ const (
 	pkce     = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM" // RFC 7636 appendix B
 )
 
-// question is an authorization request of okta.
-func question(pairs ...string) url.Values {
-	values := form("response_type", "code", "client_id", string(okta), "redirect_uri", callback, "state", "a b&c")
+// authorizeParams is an authorization request of okta.
+func authorizeParams(pairs ...string) url.Values {
+	values := formValues("response_type", "code", "client_id", string(okta), "redirect_uri", callback, "state", "a b&c")
 	for i := 0; i < len(pairs); i += 2 {
 		if pairs[i+1] == "" {
 			values.Del(pairs[i])
@@ -36,41 +36,41 @@ func question(pairs ...string) url.Values {
 	return values
 }
 
-// client is where the operator asks something about an OAuth client.
-func client(org directory.OrganizationID, id directory.SCIMClientID) api.At {
-	return api.At{Organization: string(org), ID: string(id)}
+// clientCall is where the operator asks something about an OAuth client.
+func clientCall(org directory.OrganizationID, id directory.SCIMClientID) api.Call {
+	return api.Call{Organization: string(org), ID: string(id)}
 }
 
 // approve returns an approval of okta.
 func (h *harness) approve() string {
 	h.t.Helper()
-	approval, err := h.Approve(h.t.Context(), client(acme, okta), api.None{})
+	approval, err := h.Approve(h.t.Context(), clientCall(acme, okta), api.None{})
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	if life := approval.Expires.Sub(h.Now()); life <= 0 || life > oauth.ApprovalLife {
-		h.t.Errorf("the approval lives for %s", life)
+	if lifetime := approval.Expires.Sub(h.Now()); lifetime <= 0 || lifetime > oauth.ApprovalTTL {
+		h.t.Errorf("the approval lives for %s", lifetime)
 	}
 	return string(approval.Code)
 }
 
-// code takes an approval to the page and returns the code that came of it.
-func (h *harness) code(approval string, pairs ...string) string {
+// obtainCode takes an approval to the page and returns the code that came of it.
+func (h *harness) obtainCode(approval string, pairs ...string) string {
 	h.t.Helper()
-	location, err := h.Decide(h.t.Context(), question(append(pairs, oauth.FieldApproval, approval)...))
+	location, err := h.Decide(h.t.Context(), authorizeParams(append(pairs, oauth.FieldApproval, approval)...))
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	return parsed(h.t, location).Query().Get("code")
+	return mustParseURL(h.t, location).Query().Get("code")
 }
 
 func (h *harness) exchange(code string, pairs ...string) (oauth.Tokens, error) {
-	return h.Token(h.t.Context(), by(okta, append(pairs, "grant_type", "authorization_code", "code", code, "redirect_uri", callback)...))
+	return h.Token(h.t.Context(), clientRequest(okta, append(pairs, "grant_type", "authorization_code", "code", code, "redirect_uri", callback)...))
 }
 
-func parsed(t testing.TB, address string) *url.URL {
+func mustParseURL(t testing.TB, rawURL string) *url.URL {
 	t.Helper()
-	u, err := url.Parse(address)
+	u, err := url.Parse(rawURL)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,16 +80,16 @@ func parsed(t testing.TB, address string) *url.URL {
 // wantCode checks that err is an OAuth error.
 func wantCode(t testing.TB, err error, code authserver.Code) *authserver.Error {
 	t.Helper()
-	fault, ok := errors.AsType[*authserver.Error](err)
-	if !ok || fault.Code != code {
+	oauthErr, ok := errors.AsType[*authserver.Error](err)
+	if !ok || oauthErr.Code != code {
 		t.Fatalf("got %v, want %s", err, code)
 	}
-	return fault
+	return oauthErr
 }
 
 func TestClientCredentials(t *testing.T) {
 	h := newHarness(t)
-	tokens, err := h.Token(t.Context(), by(daemon, "grant_type", "client_credentials"))
+	tokens, err := h.Token(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,11 +103,11 @@ func TestClientCredentials(t *testing.T) {
 	if row.Organization != acme || row.Kind != directory.TokenAccess || row.Client != daemon || row.Hint == "" {
 		t.Errorf("row %+v", row)
 	}
-	if !h.opens(tokens.Access) {
+	if !h.isValidSCIMToken(tokens.Access) {
 		t.Error("the token opens nothing")
 	}
-	h.Advance(oauth.AccessLife + time.Second)
-	if h.opens(tokens.Access) {
+	h.Advance(oauth.AccessTokenTTL + time.Second)
+	if h.isValidSCIMToken(tokens.Access) {
 		t.Error("the token opens after its life")
 	}
 }
@@ -120,26 +120,26 @@ func TestClientAuthentication(t *testing.T) {
 		request authserver.Request
 		want    authserver.Code
 	}{
-		"post":             {by(daemon, grant...), ""},
-		"basic":            {authserver.Request{Authorization: basic("daemon:" + secret), Form: form(grant...)}, ""},
-		"encoded basic":    {authserver.Request{Authorization: basic("%64aemon:s3cre%74"), Form: form(grant...)}, ""},
-		"scheme's case":    {authserver.Request{Authorization: "bAsIc" + basic("daemon:" + secret)[5:], Form: form(grant...)}, ""},
-		"basic and its id": {authserver.Request{Authorization: basic("daemon:" + secret), Form: form(append(grant, "client_id", "daemon")...)}, ""},
-		"another's id":     {authserver.Request{Authorization: basic("daemon:" + secret), Form: form(append(grant, "client_id", "okta")...)}, authserver.CodeInvalidRequest},
-		"both ways":        {authserver.Request{Authorization: basic("daemon:" + secret), Form: by(daemon, grant...).Form}, authserver.CodeInvalidRequest},
-		"nobody":           {authserver.Request{Form: form(grant...)}, authserver.CodeInvalidClient},
-		"no secret":        {authserver.Request{Form: form(append(grant, "client_id", "daemon")...)}, authserver.CodeInvalidClient},
-		"wrong secret":     {authserver.Request{Authorization: basic("daemon:" + secret + "x"), Form: form(grant...)}, authserver.CodeInvalidClient},
-		"unknown":          {by("nobody", grant...), authserver.CodeInvalidClient},
-		"no colon":         {authserver.Request{Authorization: basic("daemon"), Form: form(grant...)}, authserver.CodeInvalidClient},
-		"no base64":        {authserver.Request{Authorization: "Basic ?", Form: form(grant...)}, authserver.CodeInvalidClient},
-		"bad escape":       {authserver.Request{Authorization: basic("daemon:%zz"), Form: form(grant...)}, authserver.CodeInvalidClient},
-		"bearer":           {authserver.Request{Authorization: "Bearer abc", Form: form(grant...)}, authserver.CodeInvalidClient},
-		"twice":            {by(daemon, append(grant, "scope", "a", "scope", "b")...), authserver.CodeInvalidRequest},
-		"no grant":         {by(daemon), authserver.CodeUnsupportedGrant},
-		"unknown grant":    {by(daemon, "grant_type", "password"), authserver.CodeUnsupportedGrant},
+		"post":             {clientRequest(daemon, grant...), ""},
+		"basic":            {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(grant...)}, ""},
+		"encoded basic":    {authserver.Request{Authorization: basic("%64aemon:s3cre%74"), Form: formValues(grant...)}, ""},
+		"scheme's case":    {authserver.Request{Authorization: "bAsIc" + basic("daemon:" + secret)[5:], Form: formValues(grant...)}, ""},
+		"basic and its id": {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(append(grant, "client_id", "daemon")...)}, ""},
+		"another's id":     {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(append(grant, "client_id", "okta")...)}, authserver.CodeInvalidRequest},
+		"both ways":        {authserver.Request{Authorization: basic("daemon:" + secret), Form: clientRequest(daemon, grant...).Form}, authserver.CodeInvalidRequest},
+		"nobody":           {authserver.Request{Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"no secret":        {authserver.Request{Form: formValues(append(grant, "client_id", "daemon")...)}, authserver.CodeInvalidClient},
+		"wrong secret":     {authserver.Request{Authorization: basic("daemon:" + secret + "x"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"unknown":          {clientRequest("nobody", grant...), authserver.CodeInvalidClient},
+		"no colon":         {authserver.Request{Authorization: basic("daemon"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"no base64":        {authserver.Request{Authorization: "Basic ?", Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"bad escape":       {authserver.Request{Authorization: basic("daemon:%zz"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"bearer":           {authserver.Request{Authorization: "Bearer abc", Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"twice":            {clientRequest(daemon, append(grant, "scope", "a", "scope", "b")...), authserver.CodeInvalidRequest},
+		"no grant":         {clientRequest(daemon), authserver.CodeUnsupportedGrant},
+		"unknown grant":    {clientRequest(daemon, "grant_type", "password"), authserver.CodeUnsupportedGrant},
 		"unknown to anyone before known by": {
-			authserver.Request{Form: form("grant_type", "password", "client_id", "daemon", "client_secret", "no")}, authserver.CodeInvalidClient,
+			authserver.Request{Form: formValues("grant_type", "password", "client_id", "daemon", "client_secret", "no")}, authserver.CodeInvalidClient,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -155,8 +155,8 @@ func TestClientAuthentication(t *testing.T) {
 	}
 }
 
-// TestOrganizationState: tokens are for organizations that SCIM serves; a pause is no reason to fail.
-func TestOrganizationState(t *testing.T) {
+// TestService_requiresSCIMEnabled: tokens are for organizations that SCIM serves; a pause is no reason to fail.
+func TestService_requiresSCIMEnabled(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*command.OrganizationFields)
 		plans  []directory.Plan
@@ -172,12 +172,12 @@ func TestOrganizationState(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
 			if c.plans != nil {
-				h.Must("", &command.PutSettings{SettingsFields: command.SettingsFields{Plans: c.plans}})
+				h.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{Plans: c.plans}})
 			}
-			h.organization(acme, c.change, false)
-			_, tokenErr := h.Token(t.Context(), by(daemon, "grant_type", "client_credentials"))
-			_, pageErr := h.Authorize(t.Context(), question())
-			_, approvalErr := h.Approve(t.Context(), client(acme, okta), api.None{})
+			h.putOrganization(acme, c.change, false)
+			_, tokenErr := h.Token(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
+			_, pageErr := h.Authorize(t.Context(), authorizeParams())
+			_, approvalErr := h.Approve(t.Context(), clientCall(acme, okta), api.None{})
 			if c.want == "" {
 				if err := errors.Join(tokenErr, pageErr, approvalErr); err != nil {
 					t.Error(err)
@@ -185,8 +185,8 @@ func TestOrganizationState(t *testing.T) {
 				return
 			}
 			for _, err := range []error{tokenErr, pageErr} {
-				if fault := wantCode(t, err, authserver.CodeUnauthorizedClient); !strings.Contains(fault.Detail, c.want) {
-					t.Errorf("detail %q does not say %q", fault.Detail, c.want)
+				if oauthErr := wantCode(t, err, authserver.CodeUnauthorizedClient); !strings.Contains(oauthErr.Detail, c.want) {
+					t.Errorf("detail %q does not say %q", oauthErr.Detail, c.want)
 				}
 			}
 			if directory.KindOf(approvalErr) != directory.KindConflict {
@@ -198,7 +198,7 @@ func TestOrganizationState(t *testing.T) {
 
 func TestAuthorizationCode(t *testing.T) {
 	h := newHarness(t)
-	q, err := h.Authorize(t.Context(), question())
+	q, err := h.Authorize(t.Context(), authorizeParams())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,43 +211,43 @@ func TestAuthorizationCode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer := parsed(t, location)
-	query := answer.Query()
-	if answer.Host != "idp.example" || answer.Path != "/callback" || query.Get("tenant") != "1" || query.Get("state") != "a b&c" || query.Get("iss") != issuer {
+	redirect := mustParseURL(t, location)
+	query := redirect.Query()
+	if redirect.Host != "idp.example" || redirect.Path != "/callback" || query.Get("tenant") != "1" || query.Get("state") != "a b&c" || query.Get("iss") != issuer {
 		t.Errorf("answer %s", location)
 	}
 	tokens, err := h.exchange(query.Get("code"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !h.opens(tokens.Access) || h.opens(tokens.Refresh) {
+	if !h.isValidSCIMToken(tokens.Access) || h.isValidSCIMToken(tokens.Refresh) {
 		t.Error("the access token opens SCIM, the refresh token must not")
 	}
 	h.Advance(30 * 24 * time.Hour)
-	refresh := by(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal())
+	refresh := clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal())
 	for range 2 {
-		again, err := h.Token(t.Context(), refresh)
+		refreshed, err := h.Token(t.Context(), refresh)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !again.Refresh.IsZero() || !h.opens(again.Access) {
-			t.Errorf("refreshed %v", again)
+		if !refreshed.Refresh.IsZero() || !h.isValidSCIMToken(refreshed.Access) {
+			t.Errorf("refreshed %v", refreshed)
 		}
 	}
-	_, err = h.Token(t.Context(), by(daemon, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+	_, err = h.Token(t.Context(), clientRequest(daemon, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	wantCode(t, err, authserver.CodeInvalidGrant)
-	_, err = h.Token(t.Context(), by(okta, "grant_type", "refresh_token", "refresh_token", tokens.Access.Reveal()))
+	_, err = h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Access.Reveal()))
 	wantCode(t, err, authserver.CodeInvalidGrant)
 }
 
-// TestCodeIsBound: a code is good for who got it, as it was got, on any node of the region.
-func TestCodeIsBound(t *testing.T) {
+// TestAuthorizationCode_isBoundToRequest: a code is good for who got it, as it was got, on any node of the region.
+func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 	h := newHarness(t)
 	grant := func(client directory.SCIMClientID, code string, pairs ...string) authserver.Request {
-		return by(client, append(pairs, "grant_type", "authorization_code", "code", code)...)
+		return clientRequest(client, append(pairs, "grant_type", "authorization_code", "code", code)...)
 	}
 	challenge := []string{"code_challenge", pkce, "code_challenge_method", "S256"}
-	plain, challenged := h.code(h.approve()), h.code(h.approve(), challenge...)
+	plain, challenged := h.obtainCode(h.approve()), h.obtainCode(h.approve(), challenge...)
 	for name, c := range map[string]authserver.Request{
 		"another client":            grant(outsider, plain, "redirect_uri", callback),
 		"another of the same":       grant(daemon, plain, "redirect_uri", callback),
@@ -272,74 +272,74 @@ func TestCodeIsBound(t *testing.T) {
 			t.Error("what was refused used the code up:", err)
 		}
 	}
-	late := h.code(h.approve())
-	h.Advance(oauth.CodeLife + time.Second)
+	late := h.obtainCode(h.approve())
+	h.Advance(oauth.CodeTTL + time.Second)
 	_, err := h.exchange(late)
 	wantCode(t, err, authserver.CodeInvalidGrant)
 }
 
-// TestReplayedCode: somebody who comes second gets nothing, and takes from the first what the code gave.
-func TestReplayedCode(t *testing.T) {
+// TestAuthorizationCode_replayRevokesTokens: somebody who comes second gets nothing, and takes from the first what the code gave.
+func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 	h := newHarness(t)
 	approval := h.approve()
-	code, twin := h.code(approval), h.code(approval)
+	code, secondCode := h.obtainCode(approval), h.obtainCode(approval)
 	tokens, err := h.exchange(code)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = h.exchange(twin)
+	_, err = h.exchange(secondCode)
 	wantCode(t, err, authserver.CodeInvalidGrant)
-	if h.opens(tokens.Access) {
+	if h.isValidSCIMToken(tokens.Access) {
 		t.Error("the access token outlives the replay")
 	}
-	_, err = h.Token(t.Context(), by(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+	_, err = h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	wantCode(t, err, authserver.CodeInvalidGrant)
 	_, err = h.exchange(code) // the refresh token is not in the way any more
 	wantCode(t, err, authserver.CodeInvalidGrant)
-	if _, err := h.Decide(t.Context(), question(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
+	if _, err := h.Decide(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
 		t.Errorf("a used approval gives %v", err)
 	}
 }
 
-func TestCodeRace(t *testing.T) {
+func TestAuthorizationCode_concurrentExchanges(t *testing.T) {
 	h := newHarness(t)
-	code := h.code(h.approve())
+	code := h.obtainCode(h.approve())
 	var mu sync.Mutex
-	var won []oauth.Tokens
+	var issued []oauth.Tokens
 	var group sync.WaitGroup
 	for range 8 {
 		group.Go(func() {
 			if tokens, err := h.exchange(code); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
-				won = append(won, tokens)
+				issued = append(issued, tokens)
 			}
 		})
 	}
 	group.Wait()
-	if len(won) != 1 || h.opens(won[0].Access) {
-		t.Errorf("%d exchanges won", len(won))
+	if len(issued) != 1 || h.isValidSCIMToken(issued[0].Access) {
+		t.Errorf("%d exchanges won", len(issued))
 	}
 }
 
 func TestApproval(t *testing.T) {
 	h := newHarness(t)
-	foreign, err := h.Approve(t.Context(), client(globex, outsider), api.None{})
+	foreign, err := h.Approve(t.Context(), clientCall(globex, outsider), api.None{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	old := h.approve()
-	h.Advance(oauth.ApprovalLife)
-	elsewhere := h.node(seal.GenerateKeyring())
-	other, err := elsewhere.Approve(t.Context(), client(acme, okta), api.None{})
+	h.Advance(oauth.ApprovalTTL)
+	otherNode := h.newNode(seal.GenerateKeyring())
+	other, err := otherNode.Approve(t.Context(), clientCall(acme, okta), api.None{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, approval := range map[string]string{
 		"none": "", "nonsense": "abc", "no base64": "###", "another client's": string(foreign.Code), "expired": old,
-		"of other keys": string(other.Code), "a code": h.code(h.approve()),
+		"of other keys": string(other.Code), "a code": h.obtainCode(h.approve()),
 	} {
-		if _, err := h.Decide(t.Context(), question(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
+		if _, err := h.Decide(t.Context(), authorizeParams(oauth.FieldApproval, approval)); !errors.Is(err, oauth.ErrApproval) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -352,7 +352,7 @@ func TestApproval(t *testing.T) {
 		"unknown":                {acme, "nobody", directory.KindNotFound},
 		"needs none":             {acme, daemon, directory.KindConflict},
 	} {
-		if _, err := h.Approve(t.Context(), client(c.org, c.client), api.None{}); directory.KindOf(err) != c.want {
+		if _, err := h.Approve(t.Context(), clientCall(c.org, c.client), api.None{}); directory.KindOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -367,38 +367,38 @@ func TestAuthorizationErrors(t *testing.T) {
 		want       authserver.Code
 		redirected bool
 	}{
-		"no client":           {question("client_id", ""), authserver.CodeInvalidClient, false},
-		"unknown client":      {question("client_id", "nobody"), authserver.CodeInvalidClient, false},
-		"unknown URI":         {question("redirect_uri", callback+"&x=1"), authserver.CodeInvalidRequest, false},
-		"path below":          {question("redirect_uri", "https://idp.example/callback/../evil"), authserver.CodeInvalidRequest, false},
-		"no URI of two":       {question("redirect_uri", ""), authserver.CodeInvalidRequest, false},
-		"client without URIs": {question("client_id", string(daemon)), authserver.CodeInvalidRequest, false},
+		"no client":           {authorizeParams("client_id", ""), authserver.CodeInvalidClient, false},
+		"unknown client":      {authorizeParams("client_id", "nobody"), authserver.CodeInvalidClient, false},
+		"unknown URI":         {authorizeParams("redirect_uri", callback+"&x=1"), authserver.CodeInvalidRequest, false},
+		"path below":          {authorizeParams("redirect_uri", "https://idp.example/callback/../evil"), authserver.CodeInvalidRequest, false},
+		"no URI of two":       {authorizeParams("redirect_uri", ""), authserver.CodeInvalidRequest, false},
+		"client without URIs": {authorizeParams("client_id", string(daemon)), authserver.CodeInvalidRequest, false},
 		"twice":               {url.Values{"client_id": {"okta", "okta"}}, authserver.CodeInvalidRequest, false},
-		"no response type":    {question("response_type", ""), authserver.CodeUnsupportedResponse, true},
-		"implicit":            {question("response_type", "token"), authserver.CodeUnsupportedResponse, true},
-		"plain challenge":     {question("code_challenge", verifier, "code_challenge_method", "plain"), authserver.CodeInvalidRequest, true},
-		"silent challenge":    {question("code_challenge", pkce), authserver.CodeInvalidRequest, true},
-		"method alone":        {question("code_challenge_method", "S256"), authserver.CodeInvalidRequest, true},
-		"short challenge":     {question("code_challenge", short, "code_challenge_method", "S256"), authserver.CodeInvalidRequest, true},
-		"endless state":       {question("state", strings.Repeat("x", 5000)), authserver.CodeInvalidRequest, true},
-		"denied":              {question(oauth.FieldDeny, "1", oauth.FieldApproval, h.approve()), authserver.CodeAccessDenied, true},
+		"no response type":    {authorizeParams("response_type", ""), authserver.CodeUnsupportedResponse, true},
+		"implicit":            {authorizeParams("response_type", "token"), authserver.CodeUnsupportedResponse, true},
+		"plain challenge":     {authorizeParams("code_challenge", verifier, "code_challenge_method", "plain"), authserver.CodeInvalidRequest, true},
+		"silent challenge":    {authorizeParams("code_challenge", pkce), authserver.CodeInvalidRequest, true},
+		"method alone":        {authorizeParams("code_challenge_method", "S256"), authserver.CodeInvalidRequest, true},
+		"short challenge":     {authorizeParams("code_challenge", short, "code_challenge_method", "S256"), authserver.CodeInvalidRequest, true},
+		"endless state":       {authorizeParams("state", strings.Repeat("x", 5000)), authserver.CodeInvalidRequest, true},
+		"denied":              {authorizeParams(oauth.FieldDeny, "1", oauth.FieldApproval, h.approve()), authserver.CodeAccessDenied, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Decide(t.Context(), c.values)
-			fault := wantCode(t, err, c.want)
-			if (fault.Redirect != "") != c.redirected {
-				t.Fatalf("redirect %q", fault.Redirect)
+			oauthErr := wantCode(t, err, c.want)
+			if (oauthErr.Redirect != "") != c.redirected {
+				t.Fatalf("redirect %q", oauthErr.Redirect)
 			}
 			if !c.redirected {
 				return
 			}
-			query := parsed(t, fault.Redirect).Query()
+			query := mustParseURL(t, oauthErr.Redirect).Query()
 			if query.Get("error") != string(c.want) || query.Get("iss") != issuer || query.Get("code") != "" || query.Get("error_description") == "" {
-				t.Errorf("answer %s", fault.Redirect)
+				t.Errorf("answer %s", oauthErr.Redirect)
 			}
 		})
 	}
-	only, err := h.Authorize(t.Context(), form("response_type", "code", "client_id", string(outsider)))
+	only, err := h.Authorize(t.Context(), formValues("response_type", "code", "client_id", string(outsider)))
 	if err != nil || only.Redirect.String() != callback {
 		t.Errorf("a client's only URI need not be named: %v", err)
 	}
@@ -406,55 +406,55 @@ func TestAuthorizationErrors(t *testing.T) {
 
 func TestRevoke(t *testing.T) {
 	h := newHarness(t)
-	tokens, err := h.exchange(h.code(h.approve()))
+	tokens, err := h.exchange(h.obtainCode(h.approve()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	refreshed, err := h.Token(t.Context(), by(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+	refreshed, err := h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	bearer, hash := seal.MintToken("dom_eu_")
-	h.Must(acme, &command.CreateToken{Tokens: []command.NewToken{{ID: "bearer", Hash: hash, Name: "by hand"}}})
+	h.MustApply(acme, &command.CreateToken{Tokens: []command.NewToken{{ID: "bearer", Hash: hash, Name: "by hand"}}})
 
-	wantCode(t, h.Revoke(t.Context(), by(okta)), authserver.CodeInvalidRequest)
-	wantCode(t, h.Revoke(t.Context(), authserver.Request{Form: form("token", tokens.Access.Reveal())}), authserver.CodeInvalidClient)
-	wantCode(t, h.Revoke(t.Context(), by(okta, "token", bearer.Reveal())), authserver.CodeUnsupportedToken)
-	wantCode(t, h.Revoke(t.Context(), by(daemon, "token", tokens.Access.Reveal())), authserver.CodeInvalidGrant)
-	wantCode(t, h.Revoke(t.Context(), by(outsider, "token", tokens.Refresh.Reveal())), authserver.CodeInvalidGrant)
-	if !h.opens(tokens.Access) || !h.opens(bearer) {
+	wantCode(t, h.Revoke(t.Context(), clientRequest(okta)), authserver.CodeInvalidRequest)
+	wantCode(t, h.Revoke(t.Context(), authserver.Request{Form: formValues("token", tokens.Access.Reveal())}), authserver.CodeInvalidClient)
+	wantCode(t, h.Revoke(t.Context(), clientRequest(okta, "token", bearer.Reveal())), authserver.CodeUnsupportedToken)
+	wantCode(t, h.Revoke(t.Context(), clientRequest(daemon, "token", tokens.Access.Reveal())), authserver.CodeInvalidGrant)
+	wantCode(t, h.Revoke(t.Context(), clientRequest(outsider, "token", tokens.Refresh.Reveal())), authserver.CodeInvalidGrant)
+	if !h.isValidSCIMToken(tokens.Access) || !h.isValidSCIMToken(bearer) {
 		t.Error("what was refused revoked something")
 	}
 	for range 2 {
-		if err := h.Revoke(t.Context(), by(okta, "token", tokens.Access.Reveal())); err != nil {
+		if err := h.Revoke(t.Context(), clientRequest(okta, "token", tokens.Access.Reveal())); err != nil {
 			t.Error(err)
 		}
 	}
-	if h.opens(tokens.Access) || !h.opens(refreshed.Access) {
+	if h.isValidSCIMToken(tokens.Access) || !h.isValidSCIMToken(refreshed.Access) {
 		t.Error("an access token goes alone")
 	}
-	if err := h.Revoke(t.Context(), by(okta, "token", tokens.Refresh.Reveal(), "token_type_hint", "access_token")); err != nil {
+	if err := h.Revoke(t.Context(), clientRequest(okta, "token", tokens.Refresh.Reveal(), "token_type_hint", "access_token")); err != nil {
 		t.Error(err)
 	}
-	if h.opens(refreshed.Access) {
+	if h.isValidSCIMToken(refreshed.Access) {
 		t.Error("with a refresh token go the access tokens")
 	}
-	_, err = h.Token(t.Context(), by(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+	_, err = h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	wantCode(t, err, authserver.CodeInvalidGrant)
-	if !h.opens(bearer) {
+	if !h.isValidSCIMToken(bearer) {
 		t.Error("a bearer token went too")
 	}
 }
 
-// TestCutOff: a node that does not know says so, and nothing that looks like a refusal.
-func TestCutOff(t *testing.T) {
+// TestService_unavailableWhenCutOff: a node that does not know says so, and nothing that looks like a refusal.
+func TestService_unavailableWhenCutOff(t *testing.T) {
 	h := newHarness(t)
-	h.Cut(true)
-	_, token := h.Token(t.Context(), by(daemon, "grant_type", "client_credentials"))
-	_, page := h.Authorize(t.Context(), question())
-	_, decision := h.Decide(t.Context(), question())
-	_, approval := h.Approve(t.Context(), client(acme, okta), api.None{})
-	revocation := h.Revoke(t.Context(), by(daemon, "token", "x"))
+	h.SetUnavailable(true)
+	_, token := h.Token(t.Context(), clientRequest(daemon, "grant_type", "client_credentials"))
+	_, page := h.Authorize(t.Context(), authorizeParams())
+	_, decision := h.Decide(t.Context(), authorizeParams())
+	_, approval := h.Approve(t.Context(), clientCall(acme, okta), api.None{})
+	revocation := h.Revoke(t.Context(), clientRequest(daemon, "token", "x"))
 	for _, err := range []error{token, page, decision, approval, revocation} {
 		if directory.KindOf(err) != directory.KindUnavailable {
 			t.Error(err)
@@ -462,14 +462,14 @@ func TestCutOff(t *testing.T) {
 	}
 }
 
-// TestErrorText: a description holds only what RFC 6749 allows.
-func TestErrorText(t *testing.T) {
+// TestErrorDescription_allowedCharacters: a description holds only what RFC 6749 allows.
+func TestErrorDescription_allowedCharacters(t *testing.T) {
 	h := newHarness(t)
-	_, err := h.Token(t.Context(), by(daemon, "ü\"\\\n", "1", "ü\"\\\n", "2"))
-	if fault := wantCode(t, err, authserver.CodeInvalidRequest); strings.ContainsFunc(fault.Detail, func(r rune) bool {
+	_, err := h.Token(t.Context(), clientRequest(daemon, "ü\"\\\n", "1", "ü\"\\\n", "2"))
+	if oauthErr := wantCode(t, err, authserver.CodeInvalidRequest); strings.ContainsFunc(oauthErr.Detail, func(r rune) bool {
 		return r < ' ' || r > '~' || r == '"' || r == '\\'
 	}) {
-		t.Errorf("%q", fault.Detail)
+		t.Errorf("%q", oauthErr.Detail)
 	}
 }
 

@@ -14,42 +14,42 @@ import (
 // that it bought are not told apart from the others, and the client can buy new ones. A token that is not there is as good
 // as revoked. Errors: *authserver.Error without Redirect, KindUnavailable.
 func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) {
-	defer s.count("revoke", &err)
-	if err := authserver.Once(r.Form); err != nil {
+	defer s.countRequest("revoke", &err)
+	if err := authserver.RejectDuplicates(r.Form); err != nil {
 		return err
 	}
-	view, err := s.view(ctx)
+	view, err := s.confirmedView(ctx)
 	if err != nil {
 		return err
 	}
-	client, err := clientOf(view, &r)
+	client, err := authenticateClient(view, &r)
 	if err != nil {
 		return err
 	}
 	text := r.Form.Get("token")
 	if text == "" {
-		return authserver.Refuse(authserver.CodeInvalidRequest, "token is missing")
+		return authserver.NewError(authserver.CodeInvalidRequest, "token is missing")
 	}
 	token, ok := view.TokenByHash(seal.HashToken(text))
 	switch {
 	case !ok:
 		return nil
 	case token.Kind == directory.TokenBearer:
-		return authserver.Refuse(authserver.CodeUnsupportedToken, "this token was not issued by OAuth; an owner revokes it")
+		return authserver.NewError(authserver.CodeUnsupportedToken, "this token was not issued by OAuth; an owner revokes it")
 	case token.Client != client.ID || token.Organization != client.Organization:
-		return authserver.Refuse(authserver.CodeInvalidGrant, "the token was issued to another client")
+		return authserver.NewError(authserver.CodeInvalidGrant, "the token was issued to another client")
 	case token.Kind == directory.TokenRefresh:
 		return s.revokeGrant(ctx, client, token.ID)
 	}
-	return s.revoke(ctx, client, token.ID)
+	return s.revokeToken(ctx, client, token.ID)
 }
 
 // revokeGrant revokes a refresh token and the client's access tokens.
 func (s *Service) revokeGrant(ctx context.Context, client *directory.SCIMClient, refresh directory.TokenID) error {
-	if err := s.revoke(ctx, client, refresh); err != nil {
+	if err := s.revokeToken(ctx, client, refresh); err != nil {
 		return err
 	}
-	view, err := s.view(ctx) // after the refresh token is gone: it buys no more
+	view, err := s.confirmedView(ctx) // after the refresh token is gone: it buys no more
 	if err != nil {
 		return err
 	}
@@ -58,15 +58,15 @@ func (s *Service) revokeGrant(ctx context.Context, client *directory.SCIMClient,
 		return nil
 	}
 	for _, token := range slices.Collect(o.TokensOf(directory.TokenAccess, client.ID)) {
-		if err := s.revoke(ctx, client, token.ID); err != nil {
+		if err := s.revokeToken(ctx, client, token.ID); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// revoke ends a token, if it is there.
-func (s *Service) revoke(ctx context.Context, client *directory.SCIMClient, id directory.TokenID) error {
+// revokeToken ends a token, if it is there.
+func (s *Service) revokeToken(ctx context.Context, client *directory.SCIMClient, id directory.TokenID) error {
 	err := s.propose(ctx, client, &command.RevokeToken{ID: id})
 	if directory.KindOf(err) == directory.KindNotFound {
 		return nil

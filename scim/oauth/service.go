@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	// AccessLife is the life of an access token.
-	AccessLife = time.Hour
-	// ApprovalLife is how long an approval may be entered.
-	ApprovalLife = 10 * time.Minute
-	// CodeLife is how long an authorization code may be exchanged; RFC 6749 §4.1.2 wants it short.
-	CodeLife = time.Minute
+	// AccessTokenTTL is the life of an access token.
+	AccessTokenTTL = time.Hour
+	// ApprovalTTL is how long an approval may be entered.
+	ApprovalTTL = 10 * time.Minute
+	// CodeTTL is how long an authorization code may be exchanged; RFC 6749 §4.1.2 wants it short.
+	CodeTTL = time.Minute
 
 	// Scope is the only scope there is: the organization's directory by SCIM.
 	Scope = "scim"
@@ -107,8 +107,8 @@ func (s *Service) Metadata() Metadata {
 
 func (s *Service) now() directory.Time { return directory.Time(s.Now().UnixMicro()) }
 
-// view returns a view that knows a client, and the end of one, that was made a moment ago on another node.
-func (s *Service) view(ctx context.Context) (*state.View, error) {
+// confirmedView returns a view that knows a client, and the end of one, that was made a moment ago on another node.
+func (s *Service) confirmedView(ctx context.Context) (*state.View, error) {
 	return s.Viewer.View(ctx, state.Confirmed())
 }
 
@@ -123,7 +123,7 @@ func (s *Service) propose(ctx context.Context, c *directory.SCIMClient, p comman
 	return err
 }
 
-// count counts a request by what came of it; it is deferred with the address of the error.
-func (s *Service) count(request string, err *error) {
+// countRequest counts a request by what came of it; it is deferred with the address of the error.
+func (s *Service) countRequest(request string, err *error) {
 	s.outcomes.WithLabelValues(request, authserver.Outcome(*err)).Inc()
 }

@@ -36,25 +36,25 @@ func (doc *Document) Apply(current schema.Object) (*Change, error) {
 		o:        schema.Clone(current),
 		rt:       doc.rt,
 	}
-	var members fold
+	var members memberChanges
 	for _, s := range doc.steps {
 		if s.path.Attr != nil && s.path.Attr.Linked {
-			members.step(s)
+			members.apply(s)
 			continue
 		}
 		if err := e.apply(s); err != nil {
 			return nil, err
 		}
 	}
-	e.settle(doc.steps)
+	e.pruneEmpty(doc.steps)
 	if err := schema.CheckRequired(doc.rt, e.o); err != nil {
 		return nil, err
 	}
 	if err := schema.CheckImmutable(doc.rt, current, e.o); err != nil {
 		return nil, err
 	}
-	e.o["schemas"] = schema.InUse(doc.rt, e.o)
-	return &Change{Attributes: e.o, Members: members.change(), Quirks: e.Quirks}, nil
+	e.o["schemas"] = schema.SchemasInUse(doc.rt, e.o)
+	return &Change{Attributes: e.o, Members: members.result(), Quirks: e.Quirks}, nil
 }
 
 // editor changes one document in place.
@@ -72,46 +72,46 @@ func (e *editor) apply(s step) error {
 	case s.path.Attr.Name == "schemas" && s.path.URN == "":
 		e.keepExtensions(s.urns)
 		return nil
-	case s.verb == add && !s.given:
+	case s.verb == add && !s.hasValue:
 		return nil // add of null adds nothing
 	}
-	holder := e.holder(s.path.URN)
+	parent := e.parentObject(s.path.URN)
 	var err error
 	switch {
 	case s.path.Attr.MultiValued:
-		err = e.plural(holder, s)
+		err = e.applyMultiValued(parent, s)
 	case s.path.Sub != nil:
-		subAttribute(holder, s)
+		applySubAttribute(parent, s)
 	default:
-		single(holder, s)
+		applySingleValued(parent, s)
 	}
 	return err
 }
 
-// settle takes out what the steps left without a value, once all are done: one
+// pruneEmpty takes out what the steps left without a value, once all are done: one
 // may clear an e-mail address and the next one fill it again.
-func (e *editor) settle(steps []step) {
+func (e *editor) pruneEmpty(steps []step) {
 	for _, s := range steps {
 		a := s.path.Attr
 		if a == nil || a.Linked {
 			continue
 		}
-		holder := e.holder(s.path.URN)
-		if list, ok := holder[a.Name].([]any); ok {
-			if list = slices.DeleteFunc(list, a.Empty); len(list) == 0 {
-				delete(holder, a.Name)
+		parent := e.parentObject(s.path.URN)
+		if list, ok := parent[a.Name].([]any); ok {
+			if list = slices.DeleteFunc(list, a.IsEmpty); len(list) == 0 {
+				delete(parent, a.Name)
 			} else {
-				holder[a.Name] = list
+				parent[a.Name] = list
 			}
 		}
-		if len(holder) == 0 {
+		if len(parent) == 0 {
 			delete(e.o, s.path.URN)
 		}
 	}
 }
 
-// holder is the object that has the attribute: the document or an extension.
-func (e *editor) holder(urn string) schema.Object {
+// parentObject is the object that has the attribute: the document or an extension.
+func (e *editor) parentObject(urn string) schema.Object {
 	if urn == "" {
 		return e.o
 	}
@@ -125,57 +125,57 @@ func (e *editor) holder(urn string) schema.Object {
 
 func (e *editor) keepExtensions(urns []string) {
 	for _, ext := range e.rt.Extensions {
-		kept := false
+		keep := false
 		for _, urn := range urns {
-			kept = kept || urn == ext.Schema.ID
+			keep = keep || urn == ext.Schema.ID
 		}
-		if !kept {
+		if !keep {
 			delete(e.o, ext.Schema.ID)
 		}
 	}
 }
 
-// single sets, merges or clears a single-valued attribute.
-func single(holder schema.Object, s step) {
+// applySingleValued sets, merges or clears a single-valued attribute.
+func applySingleValued(parent schema.Object, s step) {
 	name := s.path.Attr.Name
-	fresh, isComplex := s.value.(schema.Object)
+	update, isComplex := s.value.(schema.Object)
 	switch {
-	case s.verb == remove && s.given && !isValue(s.path.Attr, s.value, holder[name]):
+	case s.verb == remove && s.hasValue && !matchesValue(s.path.Attr, s.value, parent[name]):
 	case s.verb == remove || s.value == nil:
-		delete(holder, name)
+		delete(parent, name)
 	case isComplex:
-		merged, _ := holder[name].(schema.Object)
-		if merged = merge(merged, fresh); len(merged) == 0 {
-			delete(holder, name)
+		merged, _ := parent[name].(schema.Object)
+		if merged = merge(merged, update); len(merged) == 0 {
+			delete(parent, name)
 		} else {
-			holder[name] = merged
+			parent[name] = merged
 		}
 	default:
-		holder[name] = s.value
+		parent[name] = s.value
 	}
 }
 
-// subAttribute sets or clears attribute.sub of a single-valued complex
+// applySubAttribute sets or clears attribute.sub of a single-valued complex
 // attribute.
-func subAttribute(holder schema.Object, s step) {
+func applySubAttribute(parent schema.Object, s step) {
 	name := s.path.Attr.Name
-	old, _ := holder[name].(schema.Object)
-	merged := s.changed(old)
+	old, _ := parent[name].(schema.Object)
+	merged := s.applyToComplex(old)
 	if len(merged) == 0 {
-		delete(holder, name)
+		delete(parent, name)
 	} else {
-		holder[name] = merged
+		parent[name] = merged
 	}
 }
 
-// changed returns a complex value after a step on one of its sub-attributes.
-func (s *step) changed(old schema.Object) schema.Object {
+// applyToComplex returns a complex value after a step on one of its sub-attributes.
+func (s *step) applyToComplex(old schema.Object) schema.Object {
 	name, value := s.path.Sub.Name, s.value
-	there, isList := old[name].([]any)
+	existing, isList := old[name].([]any)
 	switch {
-	case isList && s.given && s.verb != replace:
-		value = s.changedList(there)
-	case s.verb == remove && s.given && !isValue(s.path.Sub, s.value, old[name]):
+	case isList && s.hasValue && s.verb != replace:
+		value = s.applyToList(existing)
+	case s.verb == remove && s.hasValue && !matchesValue(s.path.Sub, s.value, old[name]):
 		return old
 	case s.verb == remove:
 		value = nil
@@ -183,14 +183,14 @@ func (s *step) changed(old schema.Object) schema.Object {
 	return merge(old, schema.Object{name: value})
 }
 
-// changedList returns a list within a complex value after a step added to it, or took
+// applyToList returns a list within a complex value after a step added to it, or took
 // some of it away; nil is an empty one.
-func (s *step) changedList(list []any) any {
+func (s *step) applyToList(list []any) any {
 	a := s.path.Sub
 	if list = slices.Clone(list); s.verb == add {
-		list, _ = schema.Dedupe(a, append(list, fresh(s.value)...))
+		list, _ = schema.Dedupe(a, append(list, cloneElements(s.value)...))
 	} else {
-		list = slices.DeleteFunc(list, among(a, s.value))
+		list = slices.DeleteFunc(list, newElementMatcher(a, s.value))
 	}
 	if len(list) == 0 {
 		return nil
@@ -201,17 +201,17 @@ func (s *step) changedList(list []any) any {
 // merge returns a complex value with some sub-attributes set, or cleared where the
 // fresh one has nil. A new value outdates the reference to the old one, and a
 // reference to another one the old value.
-func merge(old, fresh schema.Object) schema.Object {
-	merged := make(schema.Object, len(old)+len(fresh))
+func merge(old, update schema.Object) schema.Object {
+	merged := make(schema.Object, len(old)+len(update))
 	for k, v := range old {
 		merged[k] = v
 	}
-	if v, given := fresh["value"]; given && !schema.Equal(v, old["value"]) {
+	if v, given := update["value"]; given && !schema.Equal(v, old["value"]) {
 		delete(merged, "$ref")
-	} else if ref, _ := fresh["$ref"].(string); !given && ref != "" && !strings.HasSuffix(ref, schema.String(old, "value")) {
+	} else if ref, _ := update["$ref"].(string); !given && ref != "" && !strings.HasSuffix(ref, schema.String(old, "value")) {
 		delete(merged, "value")
 	}
-	for k, v := range fresh {
+	for k, v := range update {
 		if v == nil {
 			delete(merged, k)
 		} else {

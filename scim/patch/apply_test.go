@@ -10,13 +10,13 @@ import (
 
 const enterprise = schema.EnterpriseURN
 
-// document wraps operations, written in JSON, into a PATCH body.
-func document(operations string) []byte {
+// patchBody wraps operations, written in JSON, into a PATCH body.
+func patchBody(operations string) []byte {
 	return []byte(`{"schemas":["` + URN + `"],"Operations":[` + operations + `]}`)
 }
 
-// resource parses a body as POST does.
-func resource(t testing.TB, rt *schema.ResourceType, body string) schema.Object {
+// mustParseResource parses a body as POST does.
+func mustParseResource(t testing.TB, rt *schema.ResourceType, body string) schema.Object {
 	t.Helper()
 	o, _, err := schema.Parse(rt, []byte(body), schema.Interop())
 	if err != nil {
@@ -25,8 +25,8 @@ func resource(t testing.TB, rt *schema.ResourceType, body string) schema.Object 
 	return o
 }
 
-// attributes shows a document without its schemas.
-func attributes(rt *schema.ResourceType, o schema.Object) string {
+// encodeAttributes shows a document without its schemas.
+func encodeAttributes(rt *schema.ResourceType, o schema.Object) string {
 	_, rest, _ := strings.Cut(string(schema.Encode(rt, o)), "]")
 	return "{" + strings.TrimPrefix(rest, ",")
 }
@@ -172,19 +172,19 @@ func TestApply(t *testing.T) {
 	rt := schema.User()
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			current := resource(t, rt, ann)
+			current := mustParseResource(t, rt, ann)
 			before := string(schema.Encode(rt, current))
-			change, err := Compile(rt, document(test.operations), current, schema.Interop())
+			change, err := Compile(rt, patchBody(test.operations), current, schema.Interop())
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := attributes(rt, change.Attributes); got != test.want {
+			if got := encodeAttributes(rt, change.Attributes); got != test.want {
 				t.Errorf("got  %s\nwant %s", got, test.want)
 			}
 			if string(schema.Encode(rt, current)) != before {
 				t.Error("the current document was changed")
 			}
-			if changed := attributes(rt, change.Attributes) != attributes(rt, current); changed == schema.Equal(current, change.Attributes) {
+			if changed := encodeAttributes(rt, change.Attributes) != encodeAttributes(rt, current); changed == schema.Equal(current, change.Attributes) {
 				t.Errorf("the stored bytes changed: %v, but Equal says otherwise", changed)
 			}
 			if change.Members.Mode != None {
@@ -240,7 +240,7 @@ func TestApply_errors(t *testing.T) {
 	rt := schema.User()
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			_, err := Compile(rt, document(test.operations), resource(t, rt, ann), schema.Interop())
+			_, err := Compile(rt, patchBody(test.operations), mustParseResource(t, rt, ann), schema.Interop())
 			var e *schema.Error
 			if !errors.As(err, &e) || e.ScimType != test.want {
 				t.Errorf("got %v, want %s", err, test.want)
@@ -251,9 +251,9 @@ func TestApply_errors(t *testing.T) {
 
 func TestApply_atomic(t *testing.T) {
 	rt := schema.User()
-	current := resource(t, rt, ann)
+	current := mustParseResource(t, rt, ann)
 	before := string(schema.Encode(rt, current))
-	_, err := Compile(rt, document(`{"op":"replace","path":"title","value":"x"},{"op":"replace","path":"emails[primary eq true].type","value":"q"},{"op":"replace","path":"ims[value co \"x\"].value","value":"y"}`), current, schema.Interop())
+	_, err := Compile(rt, patchBody(`{"op":"replace","path":"title","value":"x"},{"op":"replace","path":"emails[primary eq true].type","value":"q"},{"op":"replace","path":"ims[value co \"x\"].value","value":"y"}`), current, schema.Interop())
 	if err == nil || !strings.Contains(err.Error(), "no value matches") {
 		t.Fatalf("got %v", err)
 	}
@@ -262,44 +262,44 @@ func TestApply_atomic(t *testing.T) {
 	}
 }
 
-func TestApply_again(t *testing.T) {
+func TestApply_isRepeatable(t *testing.T) {
 	rt := schema.User()
-	doc, err := ParseDocument(rt, document(`{"op":"add","path":"emails","value":[{"value":"c","primary":true}]},{"op":"add","path":"emails","value":[{"value":"d","primary":true}]}`), schema.Interop())
+	doc, err := ParseDocument(rt, patchBody(`{"op":"add","path":"emails","value":[{"value":"c","primary":true}]},{"op":"add","path":"emails","value":[{"value":"d","primary":true}]}`), schema.Interop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, err := doc.Apply(resource(t, rt, ann))
+	first, err := doc.Apply(mustParseResource(t, rt, ann))
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := doc.Apply(resource(t, rt, ann))
+	second, err := doc.Apply(mustParseResource(t, rt, ann))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a, b := attributes(rt, first.Attributes), attributes(rt, again.Attributes); a != b {
+	if a, b := encodeAttributes(rt, first.Attributes), encodeAttributes(rt, second.Attributes); a != b {
 		t.Errorf("first %s\nagain %s", a, b)
 	}
 }
 
-func TestStrict(t *testing.T) {
+func TestCompile_strictDialect(t *testing.T) {
 	rt := schema.User()
 	tests := []struct {
 		name string
 		body string
 		want string
 	}{
-		{"replace without a match", string(document(`{"op":"replace","path":"addresses[type eq \"other\"].locality","value":"z"}`)), schema.NoTarget},
-		{"add without a match", string(document(`{"op":"add","path":"addresses[type eq \"other\"].locality","value":"z"}`)), ""},
-		{"remove without a match", string(document(`{"op":"remove","path":"addresses[type eq \"other\"]"}`)), ""},
-		{"capitalised op", string(document(`{"op":"Replace","path":"title","value":"z"}`)), ""},
+		{"replace without a match", string(patchBody(`{"op":"replace","path":"addresses[type eq \"other\"].locality","value":"z"}`)), schema.NoTarget},
+		{"add without a match", string(patchBody(`{"op":"add","path":"addresses[type eq \"other\"].locality","value":"z"}`)), ""},
+		{"remove without a match", string(patchBody(`{"op":"remove","path":"addresses[type eq \"other\"]"}`)), ""},
+		{"capitalised op", string(patchBody(`{"op":"Replace","path":"title","value":"z"}`)), ""},
 		{"no schemas", `{"Operations":[{"op":"remove","path":"title"}]}`, schema.InvalidSyntax},
 		{"another schema", `{"schemas":["` + schema.UserURN + `"],"Operations":[{"op":"remove","path":"title"}]}`, schema.InvalidSyntax},
 		{"extra member", `{"schemas":["` + URN + `"],"id":"x","Operations":[{"op":"remove","path":"title"}]}`, schema.InvalidSyntax},
-		{"unquoted literal", string(document(`{"op":"remove","path":"emails[type eq work]"}`)), schema.InvalidFilter},
+		{"unquoted literal", string(patchBody(`{"op":"remove","path":"emails[type eq work]"}`)), schema.InvalidFilter},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			_, err := Compile(rt, []byte(test.body), resource(t, rt, ann), schema.Strict())
+			_, err := Compile(rt, []byte(test.body), mustParseResource(t, rt, ann), schema.Strict())
 			if got := scimType(err); got != test.want {
 				t.Errorf("got %q (%v), want %q", got, err, test.want)
 			}
@@ -343,64 +343,64 @@ func TestParseDocument_envelope(t *testing.T) {
 			if err != nil {
 				return
 			}
-			if got := names(doc.Quirks()); got != test.quirks {
+			if got := formatQuirks(doc.Quirks()); got != test.quirks {
 				t.Errorf("quirks %q, want %q", got, test.quirks)
 			}
 		})
 	}
 	many := strings.Repeat(op+",", MaxOperations) + op
 	var limit *LimitError
-	if _, err := ParseDocument(schema.User(), document(many), schema.Interop()); !errors.As(err, &limit) || limit.Limit != MaxOperations {
+	if _, err := ParseDocument(schema.User(), patchBody(many), schema.Interop()); !errors.As(err, &limit) || limit.Limit != MaxOperations {
 		t.Errorf("got %v, want a LimitError", err)
 	}
 }
 
-func TestNumberedErrors(t *testing.T) {
-	_, err := ParseDocument(schema.User(), document(`{"op":"remove","path":"title"},{"op":"remove","path":"nope"}`), schema.Interop())
+func TestParseDocument_errorIncludesOperationNumber(t *testing.T) {
+	_, err := ParseDocument(schema.User(), patchBody(`{"op":"remove","path":"title"},{"op":"remove","path":"nope"}`), schema.Interop())
 	if err == nil || !strings.Contains(err.Error(), "operation 2 of 2") {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestImmutable(t *testing.T) {
+func TestApply_immutableAttribute(t *testing.T) {
 	const urn = "urn:example:badge"
 	rt := schema.User().With(schema.Extension{Schema: &schema.Schema{ID: urn, Attributes: []schema.Attribute{
 		{Name: "number", Type: schema.TypeInteger, Mutability: schema.Immutable},
 		{Name: "tags", MultiValued: true},
 	}}})
-	current := resource(t, rt, `{"userName":"a"}`)
-	change, err := Compile(rt, document(`{"op":"add","path":"urn:example:badge:number","value":7},{"op":"add","path":"urn:example:badge:tags","value":["a","A","b"]},{"op":"remove","path":"urn:example:badge:tags[value eq \"A\"]"}`), current, schema.Interop())
+	current := mustParseResource(t, rt, `{"userName":"a"}`)
+	change, err := Compile(rt, patchBody(`{"op":"add","path":"urn:example:badge:number","value":7},{"op":"add","path":"urn:example:badge:tags","value":["a","A","b"]},{"op":"remove","path":"urn:example:badge:tags[value eq \"A\"]"}`), current, schema.Interop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := attributes(rt, change.Attributes), `{"userName":"a","urn:example:badge":{"number":7,"tags":["b"]}}`; got != want {
+	if got, want := encodeAttributes(rt, change.Attributes), `{"userName":"a","urn:example:badge":{"number":7,"tags":["b"]}}`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	same := `{"op":"replace","path":"urn:example:badge:number","value":7}`
-	if again, err := Compile(rt, document(same), change.Attributes, schema.Interop()); err != nil || !schema.Equal(again.Attributes, change.Attributes) {
+	if second, err := Compile(rt, patchBody(same), change.Attributes, schema.Interop()); err != nil || !schema.Equal(second.Attributes, change.Attributes) {
 		t.Errorf("the same value: %v", err)
 	}
 	for _, operation := range []string{strings.Replace(same, "7", "8", 1), `{"op":"remove","path":"urn:example:badge:number"}`} {
-		if _, err := Compile(rt, document(operation), change.Attributes, schema.Interop()); scimType(err) != schema.Mutability {
+		if _, err := Compile(rt, patchBody(operation), change.Attributes, schema.Interop()); scimType(err) != schema.Mutability {
 			t.Errorf("%s: got %v, want mutability", operation, err)
 		}
 	}
 }
 
-func TestQuirksAreReported(t *testing.T) {
+func TestCompile_reportsQuirks(t *testing.T) {
 	rt := schema.User()
-	change, err := Compile(rt, document(`{"op":"Replace","path":"active","value":"False"},{"op":"add","path":"ims[type eq \"x\"].value","value":"y"}`), resource(t, rt, ann), schema.Interop())
+	change, err := Compile(rt, patchBody(`{"op":"Replace","path":"active","value":"False"},{"op":"add","path":"ims[type eq \"x\"].value","value":"y"}`), mustParseResource(t, rt, ann), schema.Interop())
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := `operationCase:Replace textForBoolean:active upsertOnAdd:ims[type eq "x"].value`
-	if got := names(change.Quirks); got != want {
+	if got := formatQuirks(change.Quirks); got != want {
 		t.Errorf("got %s", got)
 	}
 }
 
-// names lists quirks as name:path.
-func names(list []schema.QuirkUse) string {
+// formatQuirks lists quirks as name:path.
+func formatQuirks(list []schema.QuirkUse) string {
 	parts := make([]string, len(list))
 	for i, c := range list {
 		parts[i] = c.Name() + ":" + c.Path

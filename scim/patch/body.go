@@ -13,7 +13,7 @@ import (
 func Read(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
 	paths := schema.Object{}
 	if body, ok := v.(schema.Object); ok {
-		v = withoutPaths(rt, nil, body, paths)
+		v = extractPaths(rt, nil, body, paths)
 	}
 	o, quirks, err := schema.Read(rt, v, d)
 	if err != nil || len(paths) == 0 {
@@ -21,7 +21,7 @@ func Read(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []sc
 	}
 	c := newCompiler(rt, d)
 	c.reader.Quirks = quirks
-	if err := c.pathless(add, nil, paths); err != nil {
+	if err := c.compileWithoutPath(add, nil, paths); err != nil {
 		return nil, c.reader.Quirks, err
 	}
 	change, err := c.document().Apply(o)
@@ -31,39 +31,39 @@ func Read(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []sc
 	if len(change.Members.Add) > 0 {
 		members, _ := change.Attributes["members"].([]any)
 		for _, m := range change.Members.Add {
-			members = append(members, describe(m))
+			members = append(members, memberToObject(m))
 		}
 		change.Attributes["members"] = members
 	}
 	return change.Attributes, change.Quirks, nil
 }
 
-// withoutPaths returns a body, or what stands in it under the URN of a schema,
+// extractPaths returns a body, or what stands in it under the URN of a schema,
 // without the keys that lead below an attribute. Those are put into paths. The
 // body itself is left as it is, since it may be read again.
-func withoutPaths(rt *schema.ResourceType, within *schema.Schema, body, paths schema.Object) schema.Object {
-	rest, own := body, false
-	change := func() {
-		if !own {
-			rest, own = maps.Clone(body), true
+func extractPaths(rt *schema.ResourceType, within *schema.Schema, body, paths schema.Object) schema.Object {
+	rest, cloned := body, false
+	cloneOnce := func() {
+		if !cloned {
+			rest, cloned = maps.Clone(body), true
 		}
 	}
 	for key, v := range body {
 		if !strings.ContainsAny(key, ":.[") {
 			continue
 		}
-		anything, found := schema.Lenience{Dialect: schema.Interop()}, len(paths)
-		path, ref, known := anything.Key(rt, within, key)
+		lenient, countBefore := schema.Lenience{Dialect: schema.Interop()}, len(paths)
+		path, ref, known := lenient.ResolveKey(rt, within, key)
 		inner, nested := v.(schema.Object)
 		switch {
 		case !known:
 		case ref.Attr == nil && nested:
-			if without := withoutPaths(rt, rt.Schema(ref.URN), inner, paths); len(paths) > found {
-				change()
-				rest[key] = without
+			if remaining := extractPaths(rt, rt.Schema(ref.URN), inner, paths); len(paths) > countBefore {
+				cloneOnce()
+				rest[key] = remaining
 			}
 		case ref.Sub != nil || strings.Contains(path, "["):
-			change()
+			cloneOnce()
 			delete(rest, key)
 			paths[path] = v
 		}

@@ -32,7 +32,7 @@ func TestRead(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := attributes(c.rt, o); got != c.want {
+			if got := encodeAttributes(c.rt, o); got != c.want {
 				t.Errorf("got  %s\nwant %s", got, c.want)
 			}
 			if !schema.Equal(v, before) {

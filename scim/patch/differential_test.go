@@ -14,35 +14,35 @@ import (
 // TestApply_differential compares random PATCH documents with the naive map, under strict, where the RFC alone decides.
 func TestApply_differential(t *testing.T) {
 	for seed := range uint64(400) {
-		differ(t, seed)
+		runDifferential(t, seed)
 	}
 }
 
 func FuzzApply_differential(f *testing.F) {
 	f.Add(uint64(1))
-	f.Fuzz(func(t *testing.T, seed uint64) { differ(t, seed) })
+	f.Fuzz(func(t *testing.T, seed uint64) { runDifferential(t, seed) })
 }
 
-// differ runs one random history of a user, on both.
-func differ(t *testing.T, seed uint64) {
+// runDifferential runs one random history of a user, on both.
+func runDifferential(t *testing.T, seed uint64) {
 	t.Helper()
 	rt := schema.User()
-	dice := dice{rand.New(rand.NewPCG(seed, 1))}
-	model := naive{"userName": "u"}
-	o := resource(t, rt, `{"userName":"u"}`)
+	gen := generator{rand.New(rand.NewPCG(seed, 1))}
+	model := referenceUser{"userName": "u"}
+	o := mustParseResource(t, rt, `{"userName":"u"}`)
 	for range 12 {
-		before := copyOf(t, model)
+		before := cloneUser(t, model)
 		var operations []string
 		var want error
-		for range 1 + dice.IntN(3) {
-			verb, target, value, given := dice.operation()
-			operations = append(operations, spell(t, verb, target, value, given))
+		for range 1 + gen.IntN(3) {
+			verb, target, value, given := gen.randomOperation()
+			operations = append(operations, encodeOperation(t, verb, target, value, given))
 			if want == nil {
 				want = model.apply(verb, target, value, given)
 			}
 		}
 		model.prune()
-		change, err := Compile(rt, document(strings.Join(operations, ",")), o, schema.Strict())
+		change, err := Compile(rt, patchBody(strings.Join(operations, ",")), o, schema.Strict())
 		if (err != nil) != (want != nil) || want != nil && len(operations) == 1 && scimType(err) != want.Error() {
 			t.Fatalf("seed %d: %v on %v: got %v, want %v", seed, operations, before, err, want)
 		}
@@ -51,15 +51,15 @@ func differ(t *testing.T, seed uint64) {
 			continue
 		}
 		stored := schema.Encode(rt, change.Attributes)
-		got := naive{}
+		got := referenceUser{}
 		if err := json.Unmarshal(stored, &got); err != nil {
 			t.Fatal(err)
 		}
 		delete(got, "schemas")
-		if expected := copyOf(t, model); !reflect.DeepEqual(got, expected) {
+		if expected := cloneUser(t, model); !reflect.DeepEqual(got, expected) {
 			t.Fatalf("seed %d: %v\non   %v\ngot  %v\nwant %v", seed, operations, before, got, expected)
 		}
-		if changed := !reflect.DeepEqual(before, copyOf(t, model)); changed && schema.Equal(o, change.Attributes) {
+		if changed := !reflect.DeepEqual(before, cloneUser(t, model)); changed && schema.Equal(o, change.Attributes) {
 			t.Fatalf("seed %d: %v on %v: the change was not noticed", seed, operations, before)
 		}
 		if o, err = schema.Decode(rt, stored); err != nil {
@@ -68,21 +68,21 @@ func differ(t *testing.T, seed uint64) {
 	}
 }
 
-func copyOf(t *testing.T, n naive) naive {
+func cloneUser(t *testing.T, n referenceUser) referenceUser {
 	t.Helper()
 	text, err := json.Marshal(n)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := naive{}
+	c := referenceUser{}
 	if err := json.Unmarshal(text, &c); err != nil {
 		t.Fatal(err)
 	}
 	return c
 }
 
-// spell writes an operation as a client would.
-func spell(t *testing.T, verb string, to target, value any, given bool) string {
+// encodeOperation writes an operation as a client would.
+func encodeOperation(t *testing.T, verb string, to target, value any, given bool) string {
 	t.Helper()
 	path := to.attr
 	if to.urn != "" {
@@ -109,34 +109,34 @@ func spell(t *testing.T, verb string, to target, value any, given bool) string {
 	return string(text)
 }
 
-// dice makes random operations.
-type dice struct{ *rand.Rand }
+// generator makes random operations.
+type generator struct{ *rand.Rand }
 
-func pick[T any](d dice, from ...T) T { return from[d.IntN(len(from))] }
+func pick[T any](d generator, from ...T) T { return from[d.IntN(len(from))] }
 
-func (d dice) text() any { return pick[any](d, "x", "X", "y", "yz", "", nil) }
+func (d generator) randomString() any { return pick[any](d, "x", "X", "y", "yz", "", nil) }
 
-func (d dice) operation() (verb string, t target, value any, given bool) {
+func (d generator) randomOperation() (verb string, t target, value any, given bool) {
 	verb, given = pick(d, "add", "replace", "remove"), true
 	switch d.IntN(6) {
 	case 0:
 		t.attr = pick(d, "title", "nickName", "displayName")
-		value = d.text()
+		value = d.randomString()
 	case 1:
-		t.attr, value = "name", any(map[string]any{"givenName": d.text(), "familyName": d.text()})
+		t.attr, value = "name", any(map[string]any{"givenName": d.randomString(), "familyName": d.randomString()})
 		if d.IntN(2) == 0 {
-			t.sub, value = pick(d, "givenName", "familyName"), d.text()
+			t.sub, value = pick(d, "givenName", "familyName"), d.randomString()
 		}
 	case 2:
 		t.urn, t.attr = enterprise, "department"
-		value = d.text()
+		value = d.randomString()
 		if d.IntN(2) == 0 {
 			t.attr, t.sub = "manager", "value"
 		}
 	case 3:
 		t.attr, value = "userName", "u"
 	default:
-		t, value = d.plural(verb)
+		t, value = d.randomMultiValued(verb)
 	}
 	if verb == "remove" && (t.where != nil || t.sub != "" || t.attr != "emails" && t.attr != "addresses") {
 		value, given = nil, false
@@ -144,15 +144,15 @@ func (d dice) operation() (verb string, t target, value any, given bool) {
 	return verb, t, value, given
 }
 
-// plural is a random operation on many values.
-func (d dice) plural(verb string) (t target, value any) {
-	t.attr = pick(d, plurals...)
+// randomMultiValued is a random operation on many values.
+func (d generator) randomMultiValued(verb string) (t target, value any) {
+	t.attr = pick(d, multiValuedAttributes...)
 	main := map[string]string{"emails": "value", "addresses": "locality"}[t.attr]
 	element := func() map[string]any {
 		o := map[string]any{}
 		for _, sub := range []string{main, "type"} {
 			if d.IntN(4) > 0 {
-				o[sub] = d.text()
+				o[sub] = d.randomString()
 			}
 		}
 		if d.IntN(2) == 0 {
@@ -174,7 +174,7 @@ func (d dice) plural(verb string) (t target, value any) {
 		t.where = pick(d, nil, &condition{"type", "eq", "x"}, &condition{main, "ne", "y"}, &condition{"primary", "eq", false})
 	}
 	t.sub = pick(d, main, "type", "primary")
-	if value = d.text(); t.sub == "primary" {
+	if value = d.randomString(); t.sub == "primary" {
 		value = pick[any](d, true, false, nil)
 	}
 	return t, value

@@ -55,10 +55,10 @@ func (v verb) String() string { return verbNames[v] }
 type step struct {
 	verb verb
 	path filter.Path
-	// given tells that the operation said something: to add, or what to remove.
-	given bool
-	// lone tells that the value stands in place of a list, without labels.
-	lone bool
+	// hasValue tells that the operation said something: to add, or what to remove.
+	hasValue bool
+	// bare tells that the value stands in place of a list, without labels.
+	bare bool
 	// value is canonical: nil means no value. Sub-attributes of complex values
 	// that were cleared are nil entries.
 	value any
@@ -83,28 +83,28 @@ func ParseDocument(rt *schema.ResourceType, body []byte, d schema.Dialect) (*Doc
 func ReadDocument(rt *schema.ResourceType, v any, d schema.Dialect) (*Document, error) {
 	body, ok := v.(schema.Object)
 	if !ok {
-		return nil, schema.Fail(schema.InvalidSyntax, "", "the body must be a JSON object with schemas and Operations")
+		return nil, schema.NewError(schema.InvalidSyntax, "", "the body must be a JSON object with schemas and Operations")
 	}
 	c := newCompiler(rt, d)
-	operations, err := c.envelope(body)
+	operations, err := c.readEnvelope(body)
 	if err != nil {
 		return nil, err
 	}
 	for i, v := range operations {
-		if err := c.operation(v); err != nil {
-			return nil, numbered(err, i, len(operations))
+		if err := c.compileOperation(v); err != nil {
+			return nil, addOperationNumber(err, i, len(operations))
 		}
 	}
 	return c.document(), nil
 }
 
-// numbered says which operation an error is about, when there are several.
-func numbered(err error, i, n int) error {
+// addOperationNumber says which operation an error is about, when there are several.
+func addOperationNumber(err error, i, n int) error {
 	e, ok := err.(*schema.Error)
 	if !ok || n == 1 {
 		return err
 	}
-	return schema.Fail(e.ScimType, e.Path, "operation %d of %d: %s", i+1, n, e.Detail)
+	return schema.NewError(e.ScimType, e.Path, "operation %d of %d: %s", i+1, n, e.Detail)
 }
 
 // compiler turns the operations of a document into steps.
@@ -124,47 +124,47 @@ func (c *compiler) document() *Document {
 	return &Document{rt: c.rt, dialect: c.reader.Dialect, steps: c.steps, quirks: c.reader.Quirks}
 }
 
-func (c *compiler) grant(t schema.Quirk, path string) bool { return c.reader.Grant(t, path) }
+func (c *compiler) tolerate(t schema.Quirk, path string) bool { return c.reader.Tolerate(t, path) }
 
-// fields sorts the members of an object by the names it may have; letter case
+// splitFields sorts the members of an object by the names it may have; letter case
 // is a matter of dialect.
-func (c *compiler) fields(o schema.Object, names ...string) (known schema.Object, extra []string, err error) {
+func (c *compiler) splitFields(o schema.Object, names ...string) (known schema.Object, extra []string, err error) {
 	known = schema.Object{}
 	for _, key := range slices.Sorted(maps.Keys(o)) {
 		i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, key) })
-		if i < 0 || names[i] != key && !c.grant(schema.OperationCase, key) {
+		if i < 0 || names[i] != key && !c.tolerate(schema.OperationCase, key) {
 			extra = append(extra, key)
 			continue
 		}
 		name := names[i]
 		if _, repeated := known[name]; repeated {
-			return nil, nil, schema.Fail(schema.InvalidSyntax, "", "%s occurs twice, in different letter case", name)
+			return nil, nil, schema.NewError(schema.InvalidSyntax, "", "%s occurs twice, in different letter case", name)
 		}
 		known[name] = o[key]
 	}
 	return known, extra, nil
 }
 
-// envelope checks what is around the operations.
-func (c *compiler) envelope(body schema.Object) ([]any, error) {
-	known, extra, err := c.fields(body, "schemas", "Operations")
+// readEnvelope checks what is around the operations.
+func (c *compiler) readEnvelope(body schema.Object) ([]any, error) {
+	known, extra, err := c.splitFields(body, "schemas", "Operations")
 	if err != nil {
 		return nil, err
 	}
-	if err := c.reader.Message(known["schemas"], URN); err != nil {
+	if err := c.reader.CheckMessageSchemas(known["schemas"], URN); err != nil {
 		return nil, err
 	}
 	for _, key := range extra {
-		if !c.grant(schema.ExtraMember, key) {
-			return nil, schema.Fail(schema.InvalidSyntax, "", "a PATCH body has schemas and Operations, not %s", schema.Quote(key))
+		if !c.tolerate(schema.ExtraMember, key) {
+			return nil, schema.NewError(schema.InvalidSyntax, "", "a PATCH body has schemas and Operations, not %s", schema.Quote(key))
 		}
 	}
 	operations, ok := known["Operations"].([]any)
-	if single, isObject := known["Operations"].(schema.Object); isObject && c.grant(schema.SingleForList, "Operations") {
+	if single, isObject := known["Operations"].(schema.Object); isObject && c.tolerate(schema.SingleForList, "Operations") {
 		operations, ok = []any{single}, true
 	}
 	if !ok || len(operations) == 0 {
-		return nil, schema.Fail(schema.InvalidSyntax, "", "Operations must be a list with at least one operation")
+		return nil, schema.NewError(schema.InvalidSyntax, "", "Operations must be a list with at least one operation")
 	}
 	if len(operations) > MaxOperations {
 		return nil, &LimitError{What: "operations", Limit: MaxOperations}
@@ -172,55 +172,55 @@ func (c *compiler) envelope(body schema.Object) ([]any, error) {
 	return operations, nil
 }
 
-// operation compiles one element of Operations.
-func (c *compiler) operation(v any) error {
+// compileOperation compiles one element of Operations.
+func (c *compiler) compileOperation(v any) error {
 	o, ok := v.(schema.Object)
 	if !ok {
-		return schema.Fail(schema.InvalidSyntax, "", "an operation must be an object with op, path and value")
+		return schema.NewError(schema.InvalidSyntax, "", "an operation must be an object with op, path and value")
 	}
-	known, extra, err := c.fields(o, "op", "path", "value")
+	known, extra, err := c.splitFields(o, "op", "path", "value")
 	if err != nil {
 		return err
 	}
 	for _, key := range extra {
-		if !c.grant(schema.UnknownAttribute, key) {
-			return schema.Fail(schema.InvalidSyntax, "", "an operation has op, path and value, not %s", schema.Quote(key))
+		if !c.tolerate(schema.UnknownAttribute, key) {
+			return schema.NewError(schema.InvalidSyntax, "", "an operation has op, path and value, not %s", schema.Quote(key))
 		}
 	}
-	verb, err := c.verb(known["op"])
+	verb, err := c.parseVerb(known["op"])
 	if err != nil {
 		return err
 	}
 	text, isText := known["path"].(string)
 	if !isText && known["path"] != nil {
-		return schema.Fail(schema.InvalidPath, "", "path must be a string")
+		return schema.NewError(schema.InvalidPath, "", "path must be a string")
 	}
 	value, has := known["value"]
 	if strings.TrimSpace(text) != "" {
-		return c.pathed(verb, text, value, has)
+		return c.compileWithPath(verb, text, value, has)
 	}
 	if verb == remove {
-		return schema.Fail(schema.NoTarget, "", "remove needs a path")
+		return schema.NewError(schema.NoTarget, "", "remove needs a path")
 	}
 	attributes, ok := value.(schema.Object)
 	if !ok {
-		return schema.Fail(schema.InvalidValue, "", "%s without a path needs an object of attributes as its value", verb)
+		return schema.NewError(schema.InvalidValue, "", "%s without a path needs an object of attributes as its value", verb)
 	}
-	return c.pathless(verb, nil, attributes)
+	return c.compileWithoutPath(verb, nil, attributes)
 }
 
-func (c *compiler) verb(v any) (verb, error) {
+func (c *compiler) parseVerb(v any) (verb, error) {
 	text, ok := v.(string)
 	for i, name := range verbNames {
 		if text == name {
 			return verb(i), nil
 		}
-		if ok && strings.EqualFold(text, name) && c.grant(schema.OperationCase, text) {
+		if ok && strings.EqualFold(text, name) && c.tolerate(schema.OperationCase, text) {
 			return verb(i), nil
 		}
 	}
 	if !ok {
-		return 0, schema.Fail(schema.InvalidSyntax, "", "an operation needs an op: add, replace or remove")
+		return 0, schema.NewError(schema.InvalidSyntax, "", "an operation needs an op: add, replace or remove")
 	}
-	return 0, schema.Fail(schema.InvalidSyntax, "", "op must be add, replace or remove, not %s", schema.Quote(text))
+	return 0, schema.NewError(schema.InvalidSyntax, "", "op must be add, replace or remove, not %s", schema.Quote(text))
 }

@@ -7,8 +7,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// extended returns a resource type with three schemas of an organization's own, whose URNs are prefixes of each other.
-func extended(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
+// withTestExtensions returns a resource type with three schemas of an organization's own, whose URNs are prefixes of each other.
+func withTestExtensions(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
 	t.Helper()
 	var extensions []schema.Extension
 	for _, urn := range []string{"urn:xx:hr", "urn:xx:hr:2.0", "urn:xx:hr:2.0:Person"} {
@@ -56,17 +56,17 @@ func TestExtensions(t *testing.T) {
 		{"immutable: the first value", `{"op":"add","path":"urn:xx:hr:2.0:office.floor","value":3}`, strings.Replace(before, `,"doors"`, `,"office":{"floor":3},"doors"`, 1)},
 	}
 	for _, rt := range []*schema.ResourceType{schema.User(), schema.Group()} {
-		rt := extended(t, rt)
-		current := resource(t, rt, `{"userName":"u","displayName":"d",`+before+`}`)
+		rt := withTestExtensions(t, rt)
+		current := mustParseResource(t, rt, `{"userName":"u","displayName":"d",`+before+`}`)
 		_, head, _ := strings.Cut(string(schema.Encode(rt, current)), "]")
 		head = strings.TrimPrefix(strings.TrimSuffix(head, before+"}"), ",")
 		for _, test := range tests {
-			change, err := Compile(rt, document(test.operations), current, schema.Interop())
+			change, err := Compile(rt, patchBody(test.operations), current, schema.Interop())
 			if err != nil {
 				t.Errorf("%s, %s: %v", rt.Name, test.name, err)
 				continue
 			}
-			if got := attributes(rt, change.Attributes); got != "{"+head+test.want+"}" {
+			if got := encodeAttributes(rt, change.Attributes); got != "{"+head+test.want+"}" {
 				t.Errorf("%s, %s\ngot  %s\nwant {%s%s}", rt.Name, test.name, got, head, test.want)
 			}
 			if same := schema.Equal(current, change.Attributes); same != (test.want == before) || change.Members.Mode != None {
@@ -77,8 +77,8 @@ func TestExtensions(t *testing.T) {
 }
 
 func TestExtensions_errors(t *testing.T) {
-	rt := extended(t, schema.User())
-	current := resource(t, rt, `{"userName":"u","urn:xx:hr":{"badge":"b","office":{"building":"B","floor":1}}}`)
+	rt := withTestExtensions(t, schema.User())
+	current := mustParseResource(t, rt, `{"userName":"u","urn:xx:hr":{"badge":"b","office":{"building":"B","floor":1}}}`)
 	for operation, want := range map[string]string{
 		`{"op":"replace","path":"urn:xx:hr:badge","value":"c"}`:                                                         schema.Mutability,
 		`{"op":"remove","path":"urn:xx:hr:badge"}`:                                                                      schema.Mutability,
@@ -94,7 +94,7 @@ func TestExtensions_errors(t *testing.T) {
 		`{"op":"remove","path":"urn:xx:hr:doors[pin eq \"1\"]"}`:                                                        schema.InvalidFilter,
 		`{"op":"replace","path":"urn:xx:hr:doors","value":[{"value":"a","primary":true},{"value":"b","primary":true}]}`: schema.InvalidValue,
 	} {
-		if _, err := Compile(rt, document(operation), current, schema.Interop()); scimType(err) != want {
+		if _, err := Compile(rt, patchBody(operation), current, schema.Interop()); scimType(err) != want {
 			t.Errorf("%s: got %v, want %s", operation, err, want)
 		}
 	}

@@ -14,13 +14,13 @@ import (
 // FuzzDocument: a document is refused in the protocol's words, with nothing changed, or gives a valid resource whose stored
 // form is stable.
 func FuzzDocument(f *testing.F) {
-	for _, body := range append(scimtest.Corpus(f).Patches, scimtest.Short(scimtest.HostileJSON())...) {
+	for _, body := range append(scimtest.Corpus(f).Patches, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))
 	}
-	for _, path := range append(scimtest.Corpus(f).Paths, scimtest.Short(scimtest.HostilePaths())...) {
+	for _, path := range append(scimtest.Corpus(f).Paths, scimtest.FuzzSeeds(scimtest.HostilePaths())...) {
 		text := string(schema.AppendString(nil, path))
-		f.Add(document(`{"op":"replace","path":` + text + `,"value":"x"}`))
-		f.Add(document(`{"op":"remove","path":` + text + `},{"op":"add","value":{` + text + `:[{"value":"a"}]}}`))
+		f.Add(patchBody(`{"op":"replace","path":` + text + `,"value":"x"}`))
+		f.Add(patchBody(`{"op":"remove","path":` + text + `},{"op":"add","value":{` + text + `:[{"value":"a"}]}}`))
 	}
 	for _, operations := range []string{
 		`{"op":"replace","path":"emails[type eq \"work\"].value","value":"x"}`,
@@ -29,14 +29,14 @@ func FuzzDocument(f *testing.F) {
 		`{"op":"add","path":"roles","value":"{\"value\":\"x\"}"}`,
 		`{"op":"replace","path":"` + enterprise + `","value":{"manager":[{"value":"1"}]}}`,
 	} {
-		f.Add(document(operations))
+		f.Add(patchBody(operations))
 	}
 	user, group := schema.User(), schema.Group()
 	f.Fuzz(func(t *testing.T, body []byte) {
-		defer scimtest.Within(t, string(body))()
+		defer scimtest.LimitCPUTime(t, string(body))()
 		for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
-			applied(t, user, body, resource(t, user, ann), d)
-			applied(t, group, body, resource(t, group, `{"displayName":"G","externalId":"x"}`), d)
+			checkCompile(t, user, body, mustParseResource(t, user, ann), d)
+			checkCompile(t, group, body, mustParseResource(t, group, `{"displayName":"G","externalId":"x"}`), d)
 		}
 	})
 }
@@ -50,7 +50,7 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte(`{"userName":"u","emails[type eq \"work\"].value":"x","emails.primary":"True","` + schema.UserURN + `":{"name.givenName":["G"]},"manager":[]}`))
 	user := schema.User()
 	f.Fuzz(func(t *testing.T, body []byte) {
-		defer scimtest.Within(t, string(body))()
+		defer scimtest.LimitCPUTime(t, string(body))()
 		v, err := schema.DecodeJSON(body)
 		if err != nil {
 			return
@@ -58,7 +58,7 @@ func FuzzRead(f *testing.F) {
 		for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
 			o, _, err := Read(user, v, d)
 			if err == nil {
-				valid(t, user, o, string(schema.Encode(user, o)))
+				checkValidResource(t, user, o, string(schema.Encode(user, o)))
 			} else if scimType(err) == "" {
 				t.Fatalf("an error without scimType: %v", err)
 			}
@@ -66,8 +66,8 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// applied compiles a document and checks what must hold of the outcome.
-func applied(t *testing.T, rt *schema.ResourceType, body []byte, current schema.Object, d schema.Dialect) {
+// checkCompile compiles a document and checks what must hold of the outcome.
+func checkCompile(t *testing.T, rt *schema.ResourceType, body []byte, current schema.Object, d schema.Dialect) {
 	t.Helper()
 	before := string(schema.Encode(rt, current))
 	change, err := Compile(rt, body, current, d)
@@ -89,10 +89,10 @@ func applied(t *testing.T, rt *schema.ResourceType, body []byte, current schema.
 	if err != nil {
 		t.Fatalf("%s cannot be decoded: %v", stored, err)
 	}
-	if again := string(schema.Encode(rt, o)); again != stored {
-		t.Fatalf("stored as %s, then as %s", stored, again)
+	if reencoded := string(schema.Encode(rt, o)); reencoded != stored {
+		t.Fatalf("stored as %s, then as %s", stored, reencoded)
 	}
-	valid(t, rt, o, stored)
+	checkValidResource(t, rt, o, stored)
 	for _, m := range change.Members.Add {
 		for _, id := range change.Members.Remove {
 			if m.ID == id {
@@ -102,17 +102,17 @@ func applied(t *testing.T, rt *schema.ResourceType, body []byte, current schema.
 	}
 }
 
-// valid checks that a changed resource is one that could have been created.
-func valid(t *testing.T, rt *schema.ResourceType, o schema.Object, stored string) {
+// checkValidResource checks that a changed resource is one that could have been created.
+func checkValidResource(t *testing.T, rt *schema.ResourceType, o schema.Object, stored string) {
 	t.Helper()
 	plain := schema.Strict()
 	plain = plain.Without(schema.JSONText) // so that JSON text within a value is not read once more
-	put, _, err := schema.Parse(rt, []byte(stored), plain)
+	reparsed, _, err := schema.Parse(rt, []byte(stored), plain)
 	if err != nil {
 		t.Fatalf("%s could not have been created: %v", stored, err)
 	}
-	if again := string(schema.Encode(rt, put)); again != stored {
-		t.Fatalf("%s, put back, becomes %s", stored, again)
+	if reencoded := string(schema.Encode(rt, reparsed)); reencoded != stored {
+		t.Fatalf("%s, put back, becomes %s", stored, reencoded)
 	}
 	for name, v := range o {
 		if list, ok := v.([]any); ok {
@@ -128,16 +128,16 @@ func TestHostile(t *testing.T) {
 	rt := schema.User()
 	for _, d := range []schema.Dialect{schema.Interop(), schema.Strict()} {
 		for _, in := range scimtest.HostileJSON() {
-			done := scimtest.Within(t, in.Name)
-			if _, err := Compile(rt, []byte(in.Text), resource(t, rt, ann), d); scimType(err) == "" {
+			done := scimtest.LimitCPUTime(t, in.Name)
+			if _, err := Compile(rt, []byte(in.Text), mustParseResource(t, rt, ann), d); scimType(err) == "" {
 				t.Errorf("body, %s: %v", in.Name, err)
 			}
 			done()
 		}
 		for _, in := range scimtest.HostilePaths() {
 			for _, verb := range verbNames {
-				body := document(`{"op":"` + verb + `","path":` + string(schema.AppendString(nil, in.Text)) + `,"value":"x"}`)
-				if _, err := Compile(rt, body, resource(t, rt, ann), d); scimType(err) == "" {
+				body := patchBody(`{"op":"` + verb + `","path":` + string(schema.AppendString(nil, in.Text)) + `,"value":"x"}`)
+				if _, err := Compile(rt, body, mustParseResource(t, rt, ann), d); scimType(err) == "" {
 					t.Errorf("%s of %s: %v", verb, in.Name, err)
 				}
 			}
@@ -145,8 +145,8 @@ func TestHostile(t *testing.T) {
 	}
 }
 
-// TestWork: what a document costs grows with its length, not with the square of it.
-func TestWork(t *testing.T) {
+// TestCompile_takesLinearTime: what a document costs grows with its length, not with the square of it.
+func TestCompile_takesLinearTime(t *testing.T) {
 	list := func(n int, format string) string {
 		items := make([]string, n)
 		for i := range items {
@@ -155,10 +155,10 @@ func TestWork(t *testing.T) {
 		return strings.Join(items, ",")
 	}
 	times := func(n int, operation string) []byte {
-		return document(strings.Join(slices.Repeat([]string{operation}, n), ","))
+		return patchBody(strings.Join(slices.Repeat([]string{operation}, n), ","))
 	}
 	user, group := schema.User(), schema.Group()
-	many := resource(t, user, `{"userName":"u","emails":[`+list(schema.MaxValues, `{"value":"a%d","type":"work"}`)+`]}`)
+	many := mustParseResource(t, user, `{"userName":"u","emails":[`+list(schema.MaxValues, `{"value":"a%d","type":"work"}`)+`]}`)
 	byFilter := `{"op":"remove","path":"members[display co \"x\"]"}`
 	added := `{"op":"add","path":"members","value":[` + list(100_000, `"m%d"`) + `]}`
 	for name, c := range map[string]struct {
@@ -170,11 +170,11 @@ func TestWork(t *testing.T) {
 		"removal by value":     {user, many, times(60, `{"op":"remove","path":"emails","value":[`+list(900, `"b%d"`)+`]}`), false},
 		"filters on values":    {user, many, times(500, `{"op":"replace","path":"emails[not (display co \"q\") and not (type co \"q\")].display","value":"d"}`), false},
 		"operations":           {user, many, times(MaxOperations+1, `{"op":"remove","path":"title"}`), true},
-		"filters on members":   {group, resource(t, group, `{"displayName":"g"}`), document(added + "," + string(slices.Repeat([]byte(byFilter+","), maxMemberTerms-1)) + byFilter), false},
-		"a filter too many":    {group, resource(t, group, `{"displayName":"g"}`), times(maxMemberTerms+1, byFilter), true},
-		"members named by ids": {group, resource(t, group, `{"displayName":"g"}`), times(MaxOperations, `{"op":"remove","path":"members[value eq \"x\"]"}`), false},
+		"filters on members":   {group, mustParseResource(t, group, `{"displayName":"g"}`), patchBody(added + "," + string(slices.Repeat([]byte(byFilter+","), maxMemberTerms-1)) + byFilter), false},
+		"a filter too many":    {group, mustParseResource(t, group, `{"displayName":"g"}`), times(maxMemberTerms+1, byFilter), true},
+		"members named by ids": {group, mustParseResource(t, group, `{"displayName":"g"}`), times(MaxOperations, `{"op":"remove","path":"members[value eq \"x\"]"}`), false},
 	} {
-		done := scimtest.Within(t, name)
+		done := scimtest.LimitCPUTime(t, name)
 		_, err := Compile(c.rt, c.body, c.current, schema.Interop())
 		var limit *LimitError
 		if errors.As(err, &limit) != c.limit || err != nil && !c.limit {

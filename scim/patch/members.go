@@ -36,17 +36,17 @@ type MembersChange struct {
 // it does not name: each is made with every member.
 const maxMemberTerms = 32
 
-// memberStep compiles an operation on members. Members are changed by adding
+// compileMembers compiles an operation on members. Members are changed by adding
 // and removing them, never in place (RFC 7643 §4.2).
-func (c *compiler) memberStep(s step, value any) error {
+func (c *compiler) compileMembers(s step, value any) error {
 	name := s.path.String()
 	if s.path.Sub != nil {
 		if s.path.Sub.Name != "value" || s.path.Filter != nil && s.verb != remove {
-			return schema.Fail(schema.Mutability, name, "%s cannot be changed; remove the member and add it again", name)
+			return schema.NewError(schema.Mutability, name, "%s cannot be changed; remove the member and add it again", name)
 		}
 		s.path.Sub = nil
 	}
-	if s.verb != remove || s.given {
+	if s.verb != remove || s.hasValue {
 		members, err := c.readMembers(name, value)
 		if err != nil {
 			return err
@@ -55,8 +55,8 @@ func (c *compiler) memberStep(s step, value any) error {
 	}
 	switch {
 	case s.path.Filter != nil:
-		return c.filteredMembers(s)
-	case s.verb == remove && !s.given:
+		return c.compileMemberFilter(s)
+	case s.verb == remove && !s.hasValue:
 		s.verb = replace
 	case s.verb != replace && len(s.members) == 0:
 		return nil // add or remove nobody
@@ -66,7 +66,7 @@ func (c *compiler) memberStep(s step, value any) error {
 }
 
 func (c *compiler) readMembers(name string, value any) ([]schema.Member, error) {
-	v, err := c.reader.Value(c.rt.Attribute("members"), name, value)
+	v, err := c.reader.ReadValue(c.rt.Attribute("members"), name, value)
 	if err != nil {
 		return nil, err
 	}
@@ -76,18 +76,18 @@ func (c *compiler) readMembers(name string, value any) ([]schema.Member, error) 
 	return schema.Members(schema.Object{"members": v}), nil
 }
 
-// filteredMembers compiles members[filter]. A filter that only names ids is
+// compileMemberFilter compiles members[filter]. A filter that only names ids is
 // itself the list of ids.
-func (c *compiler) filteredMembers(s step) error {
-	if s.verb == remove && s.given { // both the path and the value say who
-		s.path.Filter = filter.And{s.path.Filter, named(s.path.Attr, s.members)}
+func (c *compiler) compileMemberFilter(s step) error {
+	if s.verb == remove && s.hasValue { // both the path and the value say who
+		s.path.Filter = filter.And{s.path.Filter, filterByIDs(s.path.Attr, s.members)}
 	}
 	ids, byID := filter.Values(s.path.Filter, "value")
 	if s.verb != remove && !byID {
-		return schema.Fail(schema.NoTarget, "members", "members can be added or replaced by id only; the filter of %s does not name ids", s.path)
+		return schema.NewError(schema.NoTarget, "members", "members can be added or replaced by id only; the filter of %s does not name ids", s.path)
 	}
 	if s.verb == remove && !byID {
-		if c.terms += filter.Terms(s.path.Filter); c.terms > maxMemberTerms {
+		if c.terms += filter.CountTerms(s.path.Filter); c.terms > maxMemberTerms {
 			return &LimitError{What: "comparisons in filters on members, other than value eq", Limit: maxMemberTerms}
 		}
 		c.steps = append(c.steps, s)
@@ -115,24 +115,24 @@ func (c *compiler) filteredMembers(s step) error {
 	return nil
 }
 
-// fold gathers the steps on members, in order, into one MembersChange: the last
+// memberChanges gathers the steps on members, in order, into one MembersChange: the last
 // step on an id wins.
-type fold struct {
+type memberChanges struct {
 	replaced bool
 	touched  bool
 	order    []string
-	state    map[string]*pending
+	state    map[string]*pendingMember
 	matching filter.Node
 }
 
-// pending is what will become of one id.
-type pending struct {
+// pendingMember is what will become of one id.
+type pendingMember struct {
 	member  schema.Member
 	present bool
 	object  schema.Object // the member as filters see it, once one looked
 }
 
-func (f *fold) step(s step) {
+func (f *memberChanges) apply(s step) {
 	f.touched = true
 	switch {
 	case s.path.Filter != nil:
@@ -142,7 +142,7 @@ func (f *fold) step(s step) {
 			f.set(m, false)
 		}
 	case s.verb == replace:
-		*f = fold{touched: true, replaced: true}
+		*f = memberChanges{touched: true, replaced: true}
 		fallthrough
 	default:
 		for _, m := range s.members {
@@ -151,24 +151,24 @@ func (f *fold) step(s step) {
 	}
 }
 
-func (f *fold) set(m schema.Member, present bool) {
-	if have, ok := f.state[m.ID]; ok {
-		*have = pending{member: m, present: present}
+func (f *memberChanges) set(m schema.Member, present bool) {
+	if existing, ok := f.state[m.ID]; ok {
+		*existing = pendingMember{member: m, present: present}
 		return
 	}
 	if f.state == nil {
-		f.state = map[string]*pending{}
+		f.state = map[string]*pendingMember{}
 	}
-	f.state[m.ID] = &pending{member: m, present: present}
+	f.state[m.ID] = &pendingMember{member: m, present: present}
 	f.order = append(f.order, m.ID)
 }
 
 // removeMatching removes what the document itself added, judged by what it said
 // of it, and leaves the members the group already has to the caller.
-func (f *fold) removeMatching(n filter.Node) {
+func (f *memberChanges) removeMatching(n filter.Node) {
 	for _, p := range f.state {
 		if p.object == nil {
-			p.object = describe(p.member)
+			p.object = memberToObject(p.member)
 		}
 		if p.present && filter.MatchElement(n, p.object) {
 			p.present = false
@@ -184,7 +184,7 @@ func (f *fold) removeMatching(n filter.Node) {
 	}
 }
 
-func describe(m schema.Member) schema.Object {
+func memberToObject(m schema.Member) schema.Object {
 	o := schema.Object{"value": m.ID}
 	if m.Type != "" {
 		o["type"] = m.Type
@@ -195,7 +195,7 @@ func describe(m schema.Member) schema.Object {
 	return o
 }
 
-func (f *fold) change() MembersChange {
+func (f *memberChanges) result() MembersChange {
 	if !f.touched {
 		return MembersChange{}
 	}

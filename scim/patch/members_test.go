@@ -11,8 +11,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// show writes a MembersChange in one line.
-func show(c MembersChange) string {
+// formatMembersChange writes a MembersChange in one line.
+func formatMembersChange(c MembersChange) string {
 	var b strings.Builder
 	b.WriteString([]string{"none", "delta", "replace"}[c.Mode])
 	for _, m := range c.Add {
@@ -80,14 +80,14 @@ func TestMembers(t *testing.T) {
 		{"misspelt", `{"op":"add","path":"memebers","value":[{"value":"a"}]}`, "error invalidPath"},
 	}
 	rt := schema.Group()
-	current := resource(t, rt, `{"displayName":"G"}`)
+	current := mustParseResource(t, rt, `{"displayName":"G"}`)
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			var got string
-			if change, err := Compile(rt, document(test.operations), current, schema.Interop()); err != nil {
+			if change, err := Compile(rt, patchBody(test.operations), current, schema.Interop()); err != nil {
 				got = "error " + scimType(err)
 			} else {
-				got = show(change.Members)
+				got = formatMembersChange(change.Members)
 			}
 			if got != test.want {
 				t.Errorf("got  %s\nwant %s", got, test.want)
@@ -100,24 +100,24 @@ func TestMembers(t *testing.T) {
 // operation at once, for random documents and random groups.
 func TestMembers_model(t *testing.T) {
 	rt := schema.Group()
-	current := resource(t, rt, `{"displayName":"G"}`)
+	current := mustParseResource(t, rt, `{"displayName":"G"}`)
 	rng := rand.New(rand.NewPCG(1, 2))
 	for round := range 2000 {
 		model := map[string]bool{}
 		for range rng.IntN(5) {
-			model[id(rng)] = true
+			model[randomID(rng)] = true
 		}
-		before := sorted(model)
+		before := sortedIDs(model)
 		var operations []string
 		for range 1 + rng.IntN(6) {
-			operations = append(operations, randomMembers(rng, model))
+			operations = append(operations, applyRandomMemberOperation(rng, model))
 		}
-		change, err := Compile(rt, document(strings.Join(operations, ",")), current, schema.Interop())
+		change, err := Compile(rt, patchBody(strings.Join(operations, ",")), current, schema.Interop())
 		if err != nil {
 			t.Fatalf("round %d: %v: %v", round, operations, err)
 		}
-		if got, want := perform(before, change.Members), sorted(model); !slices.Equal(got, want) {
-			t.Fatalf("round %d: %v on %v: got %v by %s, want %v", round, operations, before, got, show(change.Members), want)
+		if got, want := applyMembersChange(before, change.Members), sortedIDs(model); !slices.Equal(got, want) {
+			t.Fatalf("round %d: %v on %v: got %v by %s, want %v", round, operations, before, got, formatMembersChange(change.Members), want)
 		}
 		if !schema.Equal(current, change.Attributes) {
 			t.Fatal("members changed the document")
@@ -125,9 +125,9 @@ func TestMembers_model(t *testing.T) {
 	}
 }
 
-func id(rng *rand.Rand) string { return string(rune('a' + rng.IntN(6))) }
+func randomID(rng *rand.Rand) string { return string(rune('a' + rng.IntN(6))) }
 
-func sorted(set map[string]bool) []string {
+func sortedIDs(set map[string]bool) []string {
 	ids := []string{}
 	for id, in := range set {
 		if in {
@@ -138,9 +138,9 @@ func sorted(set map[string]bool) []string {
 	return ids
 }
 
-// randomMembers performs one operation on the model and writes it down.
-func randomMembers(rng *rand.Rand, model map[string]bool) string {
-	a, b := id(rng), id(rng)
+// applyRandomMemberOperation performs one operation on the model and writes it down.
+func applyRandomMemberOperation(rng *rand.Rand, model map[string]bool) string {
+	a, b := randomID(rng), randomID(rng)
 	list := fmt.Sprintf(`[{"value":%q},{"value":%q}]`, a, b)
 	switch rng.IntN(7) {
 	case 0:
@@ -172,12 +172,12 @@ func randomMembers(rng *rand.Rand, model map[string]bool) string {
 	}
 }
 
-// perform does what the service and the ledger do with a change.
-func perform(before []string, c MembersChange) []string {
+// applyMembersChange does what the service and the ledger do with a change.
+func applyMembersChange(before []string, c MembersChange) []string {
 	set := map[string]bool{}
 	if c.Mode != Replace {
 		for _, id := range before {
-			set[id] = c.RemoveMatching == nil || !matches(c, id)
+			set[id] = c.RemoveMatching == nil || !matchesRemoveFilter(c, id)
 		}
 	}
 	for _, m := range c.Add {
@@ -186,9 +186,9 @@ func perform(before []string, c MembersChange) []string {
 	for _, id := range c.Remove {
 		delete(set, id)
 	}
-	return sorted(set)
+	return sortedIDs(set)
 }
 
-func matches(c MembersChange, id string) bool {
+func matchesRemoveFilter(c MembersChange, id string) bool {
 	return filter.MatchElement(c.RemoveMatching, schema.Object{"value": id})
 }

@@ -21,9 +21,9 @@ type email struct {
 	primary      string // "", "true" or "false"
 }
 
-// settle makes the element at i the only primary one and drops repetitions, as
+// normalize makes the element at i the only primary one and drops repetitions, as
 // the RFCs demand after every operation.
-func (m *model) settle(winner int) {
+func (m *model) normalize(winner int) {
 	for i := range m.emails {
 		if winner >= 0 && i != winner && m.emails[i].primary == "true" {
 			m.emails[i].primary = "false"
@@ -34,7 +34,7 @@ func (m *model) settle(winner int) {
 		if e == (email{}) {
 			continue
 		}
-		at := slices.IndexFunc(kept, func(k email) bool { return same(k, e) })
+		at := slices.IndexFunc(kept, func(k email) bool { return isSameEmail(k, e) })
 		if at < 0 {
 			kept = append(kept, e)
 		} else if e.primary == "true" {
@@ -44,7 +44,7 @@ func (m *model) settle(winner int) {
 	m.emails = kept
 }
 
-func same(a, b email) bool {
+func isSameEmail(a, b email) bool {
 	if a.value == "" && b.value == "" {
 		return a == b
 	}
@@ -64,8 +64,8 @@ func (m *model) String() string {
 	return b.String()
 }
 
-// observe reads a document into the model's form.
-func observe(o schema.Object) string {
+// formatAsModel reads a document into the model's form.
+func formatAsModel(o schema.Object) string {
 	m := model{simple: map[string]string{}}
 	for _, name := range []string{"title", "nickName", "displayName"} {
 		m.simple[name] = schema.String(o, name)
@@ -87,40 +87,40 @@ func TestApply_model(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 11))
 	for round := range 3000 {
 		m := model{simple: map[string]string{}}
-		o := resource(t, rt, `{"userName":"u"}`)
+		o := mustParseResource(t, rt, `{"userName":"u"}`)
 		for range 4 {
 			var operations []string
 			for range 1 + rng.IntN(3) {
-				operations = append(operations, m.operate(rng))
+				operations = append(operations, m.applyRandomOperation(rng))
 			}
-			change, err := Compile(rt, document(strings.Join(operations, ",")), o, schema.Interop())
+			change, err := Compile(rt, patchBody(strings.Join(operations, ",")), o, schema.Interop())
 			if err != nil {
 				t.Fatalf("round %d: %v: %v", round, operations, err)
 			}
-			if got, want := observe(change.Attributes), m.String(); got != want {
+			if got, want := formatAsModel(change.Attributes), m.String(); got != want {
 				t.Fatalf("round %d: %v\ngot  %s\nwant %s", round, operations, got, want)
 			}
 			stored := schema.Encode(rt, change.Attributes)
 			if o, err = schema.Decode(rt, stored); err != nil {
 				t.Fatal(err)
 			}
-			if again := schema.Encode(rt, o); string(again) != string(stored) {
-				t.Fatalf("stored %s, then %s", stored, again)
+			if reencoded := schema.Encode(rt, o); string(reencoded) != string(stored) {
+				t.Fatalf("stored %s, then %s", stored, reencoded)
 			}
 		}
 	}
 }
 
-// operate performs a random operation on the model and writes it down.
-func (m *model) operate(rng *rand.Rand) string {
+// applyRandomOperation performs a random operation on the model and writes it down.
+func (m *model) applyRandomOperation(rng *rand.Rand) string {
 	pick := func(from ...string) string { return from[rng.IntN(len(from))] }
 	name, text, label := pick("title", "nickName", "displayName"), pick("x", "y"), pick("work", "home")
-	fresh := email{value: pick("1", "2", "3"), label: label, primary: pick("", "true")}
-	written := fmt.Sprintf(`{"value":%q,"type":%q`, fresh.value, fresh.label)
-	if fresh.primary != "" {
-		written += `,"primary":true`
+	newEmail := email{value: pick("1", "2", "3"), label: label, primary: pick("", "true")}
+	emailJSON := fmt.Sprintf(`{"value":%q,"type":%q`, newEmail.value, newEmail.label)
+	if newEmail.primary != "" {
+		emailJSON += `,"primary":true`
 	}
-	written += "}"
+	emailJSON += "}"
 	switch rng.IntN(8) {
 	case 0:
 		m.simple[name] = text
@@ -132,33 +132,33 @@ func (m *model) operate(rng *rand.Rand) string {
 		m.simple[name] = ""
 		return fmt.Sprintf(`{"op":"replace","value":{%q:null}}`, name)
 	case 3:
-		m.add(fresh)
-		return `{"op":"add","path":"emails","value":[` + written + `]}`
+		m.add(newEmail)
+		return `{"op":"add","path":"emails","value":[` + emailJSON + `]}`
 	case 4:
-		m.emails = []email{fresh}
-		return `{"op":"replace","value":{"emails":` + written + `}}`
+		m.emails = []email{newEmail}
+		return `{"op":"replace","value":{"emails":` + emailJSON + `}}`
 	case 5:
 		m.emails = slices.DeleteFunc(m.emails, func(e email) bool { return e.label == label })
 		return fmt.Sprintf(`{"op":"remove","path":"emails[type eq \"%s\"]"}`, label)
 	case 6:
-		m.setValue(label, fresh.value)
-		return fmt.Sprintf(`{"op":"Replace","path":"emails[type eq \"%s\"].value","value":%q}`, label, fresh.value)
+		m.setValue(label, newEmail.value)
+		return fmt.Sprintf(`{"op":"Replace","path":"emails[type eq \"%s\"].value","value":%q}`, label, newEmail.value)
 	default:
-		m.emails = slices.DeleteFunc(m.emails, func(e email) bool { return e.value == fresh.value && e.label == label })
-		return fmt.Sprintf(`{"op":"remove","path":"emails","value":[{"value":%q,"type":%q}]}`, fresh.value, label)
+		m.emails = slices.DeleteFunc(m.emails, func(e email) bool { return e.value == newEmail.value && e.label == label })
+		return fmt.Sprintf(`{"op":"remove","path":"emails","value":[{"value":%q,"type":%q}]}`, newEmail.value, label)
 	}
 }
 
-func (m *model) add(fresh email) {
-	at := slices.IndexFunc(m.emails, func(e email) bool { return same(e, fresh) })
+func (m *model) add(newEmail email) {
+	at := slices.IndexFunc(m.emails, func(e email) bool { return isSameEmail(e, newEmail) })
 	if at < 0 {
 		at = len(m.emails)
-		m.emails = append(m.emails, fresh)
-	} else if fresh.primary != "" {
-		m.emails[at].primary = fresh.primary
+		m.emails = append(m.emails, newEmail)
+	} else if newEmail.primary != "" {
+		m.emails[at].primary = newEmail.primary
 	}
-	if fresh.primary == "true" {
-		m.settle(at)
+	if newEmail.primary == "true" {
+		m.normalize(at)
 	}
 }
 
@@ -175,5 +175,5 @@ func (m *model) setValue(label, value string) {
 	if !found {
 		m.emails = append(m.emails, email{value: value, label: label})
 	}
-	m.settle(-1)
+	m.normalize(-1)
 }

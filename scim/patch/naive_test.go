@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// naive is a user as a plain map, changed operation by operation as RFC 7644 §3.5.2 tells it, with no thought for speed and
+// referenceUser is a user as a plain map, changed operation by operation as RFC 7644 §3.5.2 tells it, with no thought for speed and
 // none of the code under test. Errors are scimTypes.
-type naive map[string]any
+type referenceUser map[string]any
 
 // target is what an operation is about, already taken apart: [urn:]attr[where].sub.
 type target struct {
@@ -23,13 +23,13 @@ type condition struct {
 	value   any
 }
 
-func (c *condition) holds(element map[string]any) bool {
-	have, said := element[c.sub]
+func (c *condition) matches(element map[string]any) bool {
+	have, exists := element[c.sub]
 	text, isText := have.(string)
 	want, _ := c.value.(string)
 	switch c.op {
 	case "ne":
-		return !(&condition{c.sub, "eq", c.value}).holds(element)
+		return !(&condition{c.sub, "eq", c.value}).matches(element)
 	case "sw":
 		return isText && strings.HasPrefix(strings.ToLower(text), strings.ToLower(want))
 	}
@@ -39,7 +39,7 @@ func (c *condition) holds(element map[string]any) bool {
 	if isText {
 		return strings.EqualFold(text, want)
 	}
-	return said && have == c.value
+	return exists && have == c.value
 }
 
 var (
@@ -48,11 +48,11 @@ var (
 	errMutability   = errors.New("mutability")
 )
 
-// plurals are the attributes with many values.
-var plurals = []string{"emails", "addresses"}
+// multiValuedAttributes are the attributes with many values.
+var multiValuedAttributes = []string{"emails", "addresses"}
 
 // apply performs one operation. given tells that there was a value at all.
-func (n naive) apply(verb string, t target, value any, given bool) error {
+func (n referenceUser) apply(verb string, t target, value any, given bool) error {
 	if verb == "remove" && t.attr == "userName" {
 		return errMutability
 	}
@@ -62,16 +62,16 @@ func (n naive) apply(verb string, t target, value any, given bool) error {
 	if verb == "add" && value == "" {
 		verb, value, given = "remove", nil, false
 	}
-	holder := map[string]any(n)
+	parent := map[string]any(n)
 	if t.urn != "" {
 		if _, ok := n[t.urn]; !ok {
 			n[t.urn] = map[string]any{}
 		}
-		holder = n[t.urn].(map[string]any)
+		parent = n[t.urn].(map[string]any)
 		defer n.dropEmpty(t.urn)
 	}
-	if slices.Contains(plurals, t.attr) {
-		return plural(holder, verb, t, value, given)
+	if slices.Contains(multiValuedAttributes, t.attr) {
+		return referenceApplyMultiValued(parent, verb, t, value, given)
 	}
 	if t.sub != "" {
 		value = map[string]any{t.sub: value}
@@ -82,34 +82,34 @@ func (n naive) apply(verb string, t target, value any, given bool) error {
 	object, isObject := value.(map[string]any)
 	switch {
 	case verb == "remove" || value == nil || value == "":
-		delete(holder, t.attr)
+		delete(parent, t.attr)
 	case isObject:
-		old, _ := holder[t.attr].(map[string]any)
-		holder[t.attr] = overlay(old, object)
-		naive(holder).dropEmpty(t.attr)
+		old, _ := parent[t.attr].(map[string]any)
+		parent[t.attr] = overlay(old, object)
+		referenceUser(parent).dropEmpty(t.attr)
 	default:
-		holder[t.attr] = value
+		parent[t.attr] = value
 	}
 	return nil
 }
 
-func (n naive) dropEmpty(name string) {
+func (n referenceUser) dropEmpty(name string) {
 	if o, ok := n[name].(map[string]any); ok && len(o) == 0 {
 		delete(n, name)
 	}
 }
 
 // prune takes out the elements that the operations of a document left without anything but labels.
-func (n naive) prune() {
-	for _, name := range plurals {
-		list := slices.DeleteFunc(asList(n[name]), func(e any) bool { return onlyLabels(e.(map[string]any)) })
+func (n referenceUser) prune() {
+	for _, name := range multiValuedAttributes {
+		list := slices.DeleteFunc(asList(n[name]), func(e any) bool { return hasOnlyLabels(e.(map[string]any)) })
 		if n[name] = list; len(list) == 0 {
 			delete(n, name)
 		}
 	}
 }
 
-func onlyLabels(element map[string]any) bool {
+func hasOnlyLabels(element map[string]any) bool {
 	for name := range element {
 		if name != "type" && name != "primary" && name != "display" {
 			return false
@@ -119,12 +119,12 @@ func onlyLabels(element map[string]any) bool {
 }
 
 // overlay returns a copy of an object with other members on top; null and "" clear.
-func overlay(old, fresh map[string]any) map[string]any {
+func overlay(old, update map[string]any) map[string]any {
 	out := maps.Clone(old)
 	if out == nil {
 		out = map[string]any{}
 	}
-	for k, v := range fresh {
+	for k, v := range update {
 		if v == nil || v == "" {
 			delete(out, k)
 		} else {
@@ -143,13 +143,13 @@ func sameElement(a, b map[string]any) bool {
 	return fold(a["value"]) == fold(b["value"]) && (a["type"] == nil) == (b["type"] == nil) && fold(a["type"]) == fold(b["type"])
 }
 
-// plural performs an operation on an attribute with many values.
-func plural(holder map[string]any, verb string, t target, value any, given bool) error {
+// referenceApplyMultiValued performs an operation on an attribute with many values.
+func referenceApplyMultiValued(parent map[string]any, verb string, t target, value any, given bool) error {
 	var list []map[string]any
-	for _, element := range asList(holder[t.attr]) {
+	for _, element := range asList(parent[t.attr]) {
 		list = append(list, element.(map[string]any))
 	}
-	fresh, err := elements(value)
+	newElements, err := parseElements(value)
 	if verb == "remove" { // what is named may be primary as often as it likes
 		err = nil
 	}
@@ -159,22 +159,22 @@ func plural(holder map[string]any, verb string, t target, value any, given bool)
 	touched := map[int]bool{}
 	switch {
 	case t.where != nil || t.sub != "":
-		list, err = selected(list, verb, t, value, touched)
+		list, err = referenceApplyToMatches(list, verb, t, value, touched)
 	case verb == "add":
-		for _, e := range fresh {
+		for _, e := range newElements {
 			at := slices.IndexFunc(list, func(have map[string]any) bool { return sameElement(have, e) })
 			if at < 0 {
 				at, list = len(list), append(list, e)
 			} else {
-				said := maps.Clone(e)
-				delete(said, "value")
-				delete(said, "type")
-				list[at] = overlay(list[at], said)
+				update := maps.Clone(e)
+				delete(update, "value")
+				delete(update, "type")
+				list[at] = overlay(list[at], update)
 			}
 			touched[at] = true
 		}
 	case verb == "replace":
-		list = fresh
+		list = newElements
 	case given && value != nil:
 		list = slices.DeleteFunc(list, func(e map[string]any) bool {
 			return slices.ContainsFunc(asList(value), func(v any) bool { return identifies(v.(map[string]any), e) })
@@ -185,33 +185,33 @@ func plural(holder map[string]any, verb string, t target, value any, given bool)
 	if err != nil {
 		return err
 	}
-	return settle(holder, t.attr, list, touched)
+	return storeList(parent, t.attr, list, touched)
 }
 
 // identifies reports whether an element agrees with all that a description says to identify it: with its labels, if it says
 // nothing else.
 func identifies(description, element map[string]any) bool {
-	said := overlay(nil, description)
-	named := maps.Clone(said)
-	delete(named, "primary")
-	delete(named, "display")
-	if len(named) > 0 {
-		said = named
+	criteria := overlay(nil, description)
+	identifying := maps.Clone(criteria)
+	delete(identifying, "primary")
+	delete(identifying, "display")
+	if len(identifying) > 0 {
+		criteria = identifying
 	}
-	for k, v := range said {
-		if !(&condition{k, "eq", v}).holds(element) {
+	for k, v := range criteria {
+		if !(&condition{k, "eq", v}).matches(element) {
 			return false
 		}
 	}
-	return len(said) > 0
+	return len(criteria) > 0
 }
 
-// selected performs an operation on the elements that its condition selects, on all without one.
-func selected(list []map[string]any, verb string, t target, value any, touched map[int]bool) ([]map[string]any, error) {
+// referenceApplyToMatches performs an operation on the elements that its condition selects, on all without one.
+func referenceApplyToMatches(list []map[string]any, verb string, t target, value any, touched map[int]bool) ([]map[string]any, error) {
 	var kept []map[string]any
 	found := false
 	for i, e := range list {
-		if t.where != nil && !t.where.holds(e) {
+		if t.where != nil && !t.where.matches(e) {
 			kept = append(kept, e)
 			continue
 		}
@@ -225,7 +225,7 @@ func selected(list []map[string]any, verb string, t target, value any, touched m
 		case t.sub != "":
 			e = overlay(e, map[string]any{t.sub: value})
 		case verb == "replace":
-			e = overlay(t.where.implied(), object)
+			e = overlay(t.where.impliedElement(), object)
 		default:
 			e = overlay(e, object)
 		}
@@ -235,27 +235,27 @@ func selected(list []map[string]any, verb string, t target, value any, touched m
 	if found || verb == "remove" {
 		return kept, nil
 	}
-	made := map[string]any{}
+	created := map[string]any{}
 	if t.where != nil {
 		if verb == "replace" || t.where.op != "eq" {
 			return nil, errNoTarget
 		}
-		made = t.where.implied()
+		created = t.where.impliedElement()
 	}
 	if value == nil || value == "" {
 		return kept, nil
 	}
 	if object, ok := value.(map[string]any); ok {
-		made = overlay(made, object)
+		created = overlay(created, object)
 	} else {
-		made = overlay(made, map[string]any{t.sub: value})
+		created = overlay(created, map[string]any{t.sub: value})
 	}
 	touched[len(kept)] = true
-	return append(kept, made), nil
+	return append(kept, created), nil
 }
 
-// implied is what a condition says an element to be like.
-func (c *condition) implied() map[string]any {
+// impliedElement is what a condition says an element to be like.
+func (c *condition) impliedElement() map[string]any {
 	if c.op == "eq" {
 		return map[string]any{c.sub: c.value}
 	}
@@ -272,13 +272,13 @@ func asList(v any) []any {
 	return []any{v}
 }
 
-// elements reads the value of an operation as a list; two primary values are one too many.
-func elements(value any) ([]map[string]any, error) {
+// parseElements reads the value of an operation as a list; two primary values are one too many.
+func parseElements(value any) ([]map[string]any, error) {
 	var list []map[string]any
 	primaries := 0
 	for _, v := range asList(value) {
 		if o, ok := v.(map[string]any); ok {
-			if o = overlay(nil, o); onlyLabels(o) {
+			if o = overlay(nil, o); hasOnlyLabels(o) {
 				continue
 			}
 			if o["primary"] == true {
@@ -290,11 +290,11 @@ func elements(value any) ([]map[string]any, error) {
 	if primaries > 1 {
 		return nil, errInvalidValue
 	}
-	return unique(list), nil
+	return dedupeElements(list), nil
 }
 
-// unique drops repeated elements; the first stays, and is primary if one of them was.
-func unique(list []map[string]any) []map[string]any {
+// dedupeElements drops repeated elements; the first stays, and is primary if one of them was.
+func dedupeElements(list []map[string]any) []map[string]any {
 	var kept []map[string]any
 	for _, e := range list {
 		at := slices.IndexFunc(kept, func(k map[string]any) bool { return sameElement(k, e) })
@@ -308,11 +308,11 @@ func unique(list []map[string]any) []map[string]any {
 	return kept
 }
 
-// settle makes a primary element that was touched the only one, and stores the list.
-func settle(holder map[string]any, attr string, list []map[string]any, touched map[int]bool) error {
+// storeList makes a primary element that was touched the only one, and stores the list.
+func storeList(parent map[string]any, attr string, list []map[string]any, touched map[int]bool) error {
 	winner := -1
 	for i := range list {
-		if !touched[i] || list[i]["primary"] != true || onlyLabels(list[i]) {
+		if !touched[i] || list[i]["primary"] != true || hasOnlyLabels(list[i]) {
 			continue
 		}
 		if winner >= 0 {
@@ -325,13 +325,13 @@ func settle(holder map[string]any, attr string, list []map[string]any, touched m
 			list[i] = overlay(list[i], map[string]any{"primary": false})
 		}
 	}
-	delete(holder, attr)
+	delete(parent, attr)
 	var out []any
-	for _, e := range unique(list) {
+	for _, e := range dedupeElements(list) {
 		out = append(out, e)
 	}
 	if out != nil {
-		holder[attr] = out
+		parent[attr] = out
 	}
 	return nil
 }

@@ -8,65 +8,65 @@ import (
 	"domicile/scim/schema"
 )
 
-// values is a multi-valued attribute while a step works on it. chosen holds the
+// valueList is a multi-valued attribute while a step works on it. chosen holds the
 // indexes of the elements that the step made or changed: a primary value among
 // them wins over all others.
-type values struct {
-	list   []any
-	chosen []int
+type valueList struct {
+	list    []any
+	changed []int
 }
 
-func (v *values) append(element any) {
-	v.chosen = append(v.chosen, len(v.list))
+func (v *valueList) append(element any) {
+	v.changed = append(v.changed, len(v.list))
 	v.list = append(v.list, element)
 }
 
-// change puts a new element in the place of another.
-func (v *values) change(i int, element any) {
-	v.chosen = append(v.chosen, i)
+// set puts a new element in the place of another.
+func (v *valueList) set(i int, element any) {
+	v.changed = append(v.changed, i)
 	v.list[i] = element
 }
 
-// plural performs a step on a multi-valued attribute.
-func (e *editor) plural(holder schema.Object, s step) error {
+// applyMultiValued performs a step on a multi-valued attribute.
+func (e *editor) applyMultiValued(parent schema.Object, s step) error {
 	a := s.path.Attr
-	list, _ := holder[a.Name].([]any)
-	v := values{list: slices.Clone(list)}
+	list, _ := parent[a.Name].([]any)
+	v := valueList{list: slices.Clone(list)}
 	var err error
 	switch {
 	case s.path.Filter != nil || s.path.Sub != nil:
-		err = e.selected(&v, s)
+		err = e.applyToMatches(&v, s)
 	case s.verb == add:
 		addValues(&v, a, s.value)
 	case s.verb == replace:
-		if v.list = fresh(s.value); s.lone {
+		if v.list = cloneElements(s.value); s.bare {
 			v.list = schema.KeepLabels(a, list, v.list)
 		}
-	case s.given:
-		v.list = slices.DeleteFunc(v.list, among(a, s.value))
+	case s.hasValue:
+		v.list = slices.DeleteFunc(v.list, newElementMatcher(a, s.value))
 	default:
 		v.list = nil
 	}
 	if err == nil {
-		err = onePrimary(&v, s.path)
+		err = enforceSinglePrimary(&v, s.path)
 	}
 	if err != nil {
 		return err
 	}
 	if v.list, _ = schema.Dedupe(a, v.list); len(v.list) > schema.MaxValues {
-		return schema.Fail(schema.InvalidValue, s.path.String(), "%s would have more than %d values", s.path, schema.MaxValues)
+		return schema.NewError(schema.InvalidValue, s.path.String(), "%s would have more than %d values", s.path, schema.MaxValues)
 	}
 	if len(v.list) == 0 {
-		delete(holder, a.Name)
+		delete(parent, a.Name)
 	} else {
-		holder[a.Name] = v.list
+		parent[a.Name] = v.list
 	}
 	return nil
 }
 
-// fresh copies the elements of a step's value, because a Document may be applied
+// cloneElements copies the elements of a step's value, because a Document may be applied
 // more than once.
-func fresh(value any) []any {
+func cloneElements(value any) []any {
 	list, _ := value.([]any)
 	copies := make([]any, len(list))
 	for i, element := range list {
@@ -80,36 +80,36 @@ func fresh(value any) []any {
 
 // addValues appends elements. One that is there already is not repeated; what
 // else the new one says, such as primary, is merged into it.
-func addValues(v *values, a *schema.Attribute, value any) {
-	at := make(map[string]int, len(v.list))
+func addValues(v *valueList, a *schema.Attribute, value any) {
+	indexByKey := make(map[string]int, len(v.list))
 	for i, element := range v.list {
-		at[schema.ValueKey(a, element)] = i
+		indexByKey[schema.ValueKey(a, element)] = i
 	}
-	for _, element := range fresh(value) {
+	for _, element := range cloneElements(value) {
 		key := schema.ValueKey(a, element)
-		i, have := at[key]
-		if !have {
-			at[key] = len(v.list)
+		i, exists := indexByKey[key]
+		if !exists {
+			indexByKey[key] = len(v.list)
 			v.append(element)
 			continue
 		}
 		if o, ok := element.(schema.Object); ok {
 			existing, _ := v.list[i].(schema.Object)
-			v.change(i, describeAnew(existing, o))
+			v.set(i, mergeDuplicate(existing, o))
 		}
 	}
 }
 
-// describeAnew merges what a repeated element says beside its value and type,
+// mergeDuplicate merges what a repeated element says beside its value and type,
 // whose spelling stays.
-func describeAnew(existing, o schema.Object) schema.Object {
-	said := maps.Clone(o)
-	said["value"], said["type"] = existing["value"], existing["type"]
-	return merge(existing, said)
+func mergeDuplicate(existing, o schema.Object) schema.Object {
+	update := maps.Clone(o)
+	update["value"], update["type"] = existing["value"], existing["type"]
+	return merge(existing, update)
 }
 
-// selected performs a step on the elements that the path selects.
-func (e *editor) selected(v *values, s step) error {
+// applyToMatches performs a step on the elements that the path selects.
+func (e *editor) applyToMatches(v *valueList, s step) error {
 	var matches []int
 	for i, element := range v.list {
 		if s.path.Filter == nil || filter.MatchElement(s.path.Filter, element) {
@@ -119,17 +119,17 @@ func (e *editor) selected(v *values, s step) error {
 	whole := s.path.Sub == nil
 	switch {
 	case whole && (s.verb == remove || s.verb == replace && s.value == nil && len(matches) > 0):
-		if s.verb == remove && s.given {
-			meant := among(s.path.Attr, s.value)
-			matches = slices.DeleteFunc(matches, func(i int) bool { return !meant(v.list[i]) })
+		if s.verb == remove && s.hasValue {
+			isRequested := newElementMatcher(s.path.Attr, s.value)
+			matches = slices.DeleteFunc(matches, func(i int) bool { return !isRequested(v.list[i]) })
 		}
-		v.list = without(v.list, matches)
+		v.list = omitIndexes(v.list, matches)
 	case s.verb != remove && len(matches) == 0:
 		return e.upsert(v, s)
 	case !whole:
 		for _, i := range matches {
 			if o, ok := v.list[i].(schema.Object); ok {
-				v.change(i, s.changed(o))
+				v.set(i, s.applyToComplex(o))
 			}
 		}
 	default:
@@ -140,10 +140,10 @@ func (e *editor) selected(v *values, s step) error {
 	return nil
 }
 
-func without(list []any, indexes []int) []any {
+func omitIndexes(list []any, indexes []int) []any {
 	kept := make([]any, 0, len(list))
 	for i, element := range list {
-		if _, gone := slices.BinarySearch(indexes, i); !gone {
+		if _, omit := slices.BinarySearch(indexes, i); !omit {
 			kept = append(kept, element)
 		}
 	}
@@ -153,34 +153,34 @@ func without(list []any, indexes []int) []any {
 // replaceElement puts a new value in the place of a matching one: merged for
 // add, whole for replace. What the filter says of the element stays true unless
 // the new value says otherwise, so that the same path finds it again.
-func replaceElement(v *values, i int, s step) {
+func replaceElement(v *valueList, i int, s step) {
 	o, ok := s.value.(schema.Object)
 	if !ok {
 		if s.value != nil {
-			v.change(i, s.value)
+			v.set(i, s.value)
 		}
 		return
 	}
 	base, _ := v.list[i].(schema.Object)
 	if s.verb == replace {
-		base, _ = seed(s.path.Filter)
+		base, _ = elementFromFilter(s.path.Filter)
 	}
-	v.change(i, merge(base, o))
+	v.set(i, merge(base, o))
 }
 
-// upserts is what lets an operation create the value that it does not find.
-var upserts = [...]schema.Quirk{add: schema.UpsertOnAdd, replace: schema.UpsertOnReplace}
+// upsertQuirks is what lets an operation create the value that it does not find.
+var upsertQuirks = [...]schema.Quirk{add: schema.UpsertOnAdd, replace: schema.UpsertOnReplace}
 
 // upsert creates the element that a filter would have matched, or says that
 // there is no target (RFC 7644 §3.5.2.3).
-func (e *editor) upsert(v *values, s step) error {
+func (e *editor) upsert(v *valueList, s step) error {
 	element := schema.Object{}
 	if s.path.Filter != nil {
-		pinned, ok := seed(s.path.Filter)
-		if !ok || !e.Grant(upserts[s.verb], s.path.String()) {
-			return schema.Fail(schema.NoTarget, s.path.String(), "no value matches %s", s.path)
+		implied, ok := elementFromFilter(s.path.Filter)
+		if !ok || !e.Tolerate(upsertQuirks[s.verb], s.path.String()) {
+			return schema.NewError(schema.NoTarget, s.path.String(), "no value matches %s", s.path)
 		}
-		element = pinned
+		element = implied
 	}
 	if s.value == nil {
 		return nil
@@ -197,14 +197,14 @@ func (e *editor) upsert(v *values, s step) error {
 	return nil
 }
 
-// seed is the element that the equalities of a filter describe; ok is false for
+// elementFromFilter is the element that the equalities of a filter describe; ok is false for
 // a filter that says anything else.
-func seed(n filter.Node) (o schema.Object, ok bool) {
+func elementFromFilter(n filter.Node) (o schema.Object, ok bool) {
 	switch n := n.(type) {
 	case filter.And:
 		o = schema.Object{}
 		for _, child := range n {
-			part, ok := seed(child)
+			part, ok := elementFromFilter(child)
 			if !ok {
 				return nil, false
 			}
@@ -219,17 +219,17 @@ func seed(n filter.Node) (o schema.Object, ok bool) {
 	return nil, false
 }
 
-// onePrimary lets a primary value that the step made or changed win over the
+// enforceSinglePrimary lets a primary value that the step made or changed win over the
 // others (RFC 7644 §3.5.2). The loser says primary false, so that the client
 // sees what happened.
-func onePrimary(v *values, path filter.Path) error {
+func enforceSinglePrimary(v *valueList, path filter.Path) error {
 	winner := -1
-	for _, i := range v.chosen {
-		if i >= len(v.list) || !schema.IsPrimary(v.list[i]) || i == winner || path.Attr.Empty(v.list[i]) {
+	for _, i := range v.changed {
+		if i >= len(v.list) || !schema.IsPrimary(v.list[i]) || i == winner || path.Attr.IsEmpty(v.list[i]) {
 			continue
 		}
 		if winner >= 0 {
-			return schema.Fail(schema.InvalidValue, path.String(), "%s would make more than one value primary", path)
+			return schema.NewError(schema.InvalidValue, path.String(), "%s would make more than one value primary", path)
 		}
 		winner = i
 	}

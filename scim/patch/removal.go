@@ -6,21 +6,21 @@ import (
 	"domicile/scim/schema"
 )
 
-// among tells which elements agree with one of the given ones in everything that
+// newElementMatcher tells which elements agree with one of the given ones in everything that
 // one says to identify it. The given ones are looked up by what they say, so that
 // long lists cost no more than their length.
-func among(a *schema.Attribute, value any) func(element any) bool {
+func newElementMatcher(a *schema.Attribute, value any) func(element any) bool {
 	given, _ := value.([]any)
-	said := map[string][]string{} // by the key of names
-	gone := map[string]bool{}
+	nameSets := map[string][]string{} // by the key of names
+	keys := map[string]bool{}
 	for _, g := range given {
-		names := identifying(a, g)
-		said[strings.Join(names, " ")] = names
-		gone[identity(a, names, g)] = true
+		names := identifyingNames(a, g)
+		nameSets[strings.Join(names, " ")] = names
+		keys[identityKey(a, names, g)] = true
 	}
 	return func(element any) bool {
-		for _, names := range said {
-			if gone[identity(a, names, element)] {
+		for _, names := range nameSets {
+			if keys[identityKey(a, names, element)] {
 				return true
 			}
 		}
@@ -28,36 +28,36 @@ func among(a *schema.Attribute, value any) func(element any) bool {
 	}
 }
 
-// identifying are the sub-attributes that say which value is meant, in order. What
+// identifyingNames are the sub-attributes that say which value is meant, in order. What
 // only describes it may have changed since the client learned it, and counts where
 // nothing else is said.
-func identifying(a *schema.Attribute, given any) []string {
+func identifyingNames(a *schema.Attribute, given any) []string {
 	o, _ := given.(schema.Object)
-	var names, described []string
+	var names, descriptive []string
 	for i := range a.SubAttributes {
 		switch name := a.SubAttributes[i].Name; {
 		case o[name] == nil:
 		case name == "primary" || name == "display" || name == "$ref":
-			described = append(described, name)
+			descriptive = append(descriptive, name)
 		default:
 			names = append(names, name)
 		}
 	}
 	if names == nil {
-		return described
+		return descriptive
 	}
 	return names
 }
 
-// isValue reports whether a removal that names a value means the one that is there.
-func isValue(a *schema.Attribute, given, there any) bool {
-	names := identifying(a, given)
-	return there != nil && identity(a, names, given) == identity(a, names, there)
+// matchesValue reports whether a removal that names a value means the one that is there.
+func matchesValue(a *schema.Attribute, given, current any) bool {
+	names := identifyingNames(a, given)
+	return current != nil && identityKey(a, names, given) == identityKey(a, names, current)
 }
 
-// identity is equal for elements that agree in some sub-attributes, under the
+// identityKey is equal for elements that agree in some sub-attributes, under the
 // letter case rule of each.
-func identity(a *schema.Attribute, names []string, element any) string {
+func identityKey(a *schema.Attribute, names []string, element any) string {
 	o, isObject := element.(schema.Object)
 	if !isObject {
 		return schema.ValueKey(a, element)

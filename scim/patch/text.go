@@ -12,23 +12,23 @@ import (
 const MaxText = 2 << 10
 
 const (
-	maxShownValue   = 200          // bytes of a value, where the whole text would be too long
-	maxShownMembers = MaxText / 10 // more than can be shown of the ids of a step
+	maxTextValue   = 200          // bytes of a value, where the whole text would be too long
+	maxTextMembers = MaxText / 10 // more than can be shown of the ids of a step
 )
 
 // Text returns the operations as they were understood, in canonical form: a JSON list that means the same as what the client
 // sent. Where that would be too long, long values are cut and the last operations left out; then it is no JSON any more and
 // has marks (…) where something is missing. Secrets are never part of it.
 func (doc *Document) Text() string {
-	out := doc.text(MaxText)
+	out := doc.format(MaxText)
 	if len(out) > MaxText {
-		out = doc.text(maxShownValue)
+		out = doc.format(maxTextValue)
 	}
-	return string(shorten(out, MaxText))
+	return string(truncate(out, MaxText))
 }
 
-// text writes until it is too long.
-func (doc *Document) text(value int) []byte {
+// format writes until it is too long.
+func (doc *Document) format(valueLimit int) []byte {
 	out := []byte{'['}
 	for i := range doc.steps {
 		if len(out) > MaxText {
@@ -37,13 +37,13 @@ func (doc *Document) text(value int) []byte {
 		if i > 0 {
 			out = append(out, ',')
 		}
-		out = doc.steps[i].append(out, doc.rt, value)
+		out = doc.steps[i].appendJSON(out, doc.rt, valueLimit)
 	}
 	return append(out, ']')
 }
 
-// shorten cuts a text at the end of a character, and marks that.
-func shorten(text []byte, limit int) []byte {
+// truncate cuts a text at the end of a character, and marks that.
+func truncate(text []byte, limit int) []byte {
 	const mark = "…"
 	if len(text) <= limit {
 		return text
@@ -55,8 +55,8 @@ func shorten(text []byte, limit int) []byte {
 	return append(text[:end:end], mark...)
 }
 
-// append writes a step as an operation.
-func (s *step) append(out []byte, rt *schema.ResourceType, limit int) []byte {
+// appendJSON writes a step as an operation.
+func (s *step) appendJSON(out []byte, rt *schema.ResourceType, limit int) []byte {
 	path, value := s.path, s.value
 	switch {
 	case path.Attr == nil:
@@ -69,7 +69,7 @@ func (s *step) append(out []byte, rt *schema.ResourceType, limit int) []byte {
 		}
 		value = list
 	}
-	if list, ok := value.([]any); ok && s.lone && len(list) == 1 {
+	if list, ok := value.([]any); ok && s.bare && len(list) == 1 {
 		if o, ok := list[0].(schema.Object); ok {
 			value = o["value"]
 		}
@@ -77,14 +77,14 @@ func (s *step) append(out []byte, rt *schema.ResourceType, limit int) []byte {
 	out = append(out, `{"op":"`...)
 	out = append(out, s.verb.String()...)
 	out = append(out, `","path":`...)
-	out = append(out, shorten(schema.AppendString(nil, path.String()), limit)...)
+	out = append(out, truncate(schema.AppendString(nil, path.String()), limit)...)
 	if value != nil || s.verb != remove {
 		text, err := json.Marshal(value)
 		if err != nil { // it came from JSON
 			text = []byte("null")
 		}
 		out = append(out, `,"value":`...)
-		out = append(out, shorten(text, limit)...)
+		out = append(out, truncate(text, limit)...)
 	}
 	return append(out, '}')
 }
@@ -92,7 +92,7 @@ func (s *step) append(out []byte, rt *schema.ResourceType, limit int) []byte {
 // membersOperation returns path and value of a step on members: a removal names the ids in its path, as RFC 7644 §3.5.2.2
 // has it.
 func (s *step) membersOperation() (filter.Path, any) {
-	path, members := s.path, s.members[:min(len(s.members), maxShownMembers)]
+	path, members := s.path, s.members[:min(len(s.members), maxTextMembers)]
 	if s.verb != remove {
 		list := make([]any, len(members))
 		for i, m := range members {
@@ -103,12 +103,12 @@ func (s *step) membersOperation() (filter.Path, any) {
 	if path.Filter != nil || len(members) == 0 {
 		return path, nil
 	}
-	path.Filter = named(path.Attr, members)
+	path.Filter = filterByIDs(path.Attr, members)
 	return path, nil
 }
 
-// named is the filter that finds members by id.
-func named(a *schema.Attribute, members []schema.Member) filter.Node {
+// filterByIDs is the filter that finds members by id.
+func filterByIDs(a *schema.Attribute, members []schema.Member) filter.Node {
 	var ids filter.Or
 	for _, m := range members {
 		ids = append(ids, filter.Equal(a.Sub("value"), m.ID))

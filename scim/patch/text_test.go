@@ -60,23 +60,23 @@ func TestDocument_Text(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", c.operations, err)
 		}
-		again, err := Compile(c.rt, body(text), current, schema.Interop())
+		second, err := Compile(c.rt, body(text), current, schema.Interop())
 		if err != nil {
 			t.Errorf("%s gives %s, which fails: %v", c.operations, text, err)
 			continue
 		}
-		first.Quirks, again.Quirks = nil, nil
+		first.Quirks, second.Quirks = nil, nil
 		for i := range first.Members.Add { // what the client believed of a member does not count
 			first.Members.Add[i] = schema.Member{ID: first.Members.Add[i].ID}
 		}
-		if !reflect.DeepEqual(first, again) {
-			t.Errorf("%s gives %s, which does something else:\n%+v\n%+v", c.operations, text, first, again)
+		if !reflect.DeepEqual(first, second) {
+			t.Errorf("%s gives %s, which does something else:\n%+v\n%+v", c.operations, text, first, second)
 		}
 	}
 }
 
 // A long text is cut, says so, and is JSON no more.
-func TestDocument_Text_long(t *testing.T) {
+func TestDocument_Text_truncatesLongOutput(t *testing.T) {
 	var members []string
 	for i := range 20_000 {
 		members = append(members, fmt.Sprintf(`{"value":"%d"}`, i))

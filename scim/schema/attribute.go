@@ -96,18 +96,18 @@ type Attribute struct {
 	// relations, never inside the stored document: members and groups.
 	Linked bool
 
-	// Lasting marks an attribute that has a value even when no client gave one: it
+	// AlwaysSet marks an attribute that has a value even when no client gave one: it
 	// can be changed, not taken away.
-	Lasting bool
+	AlwaysSet bool
 
-	// whole says that elements are the same value only if they agree in
+	// compareAll says that elements are the same value only if they agree in
 	// everything, because there is more to them than RFC 7643 §2.4 knows.
-	whole bool
+	compareAll bool
 }
 
-// Is reports whether name spells this attribute; letter case does not count
+// HasName reports whether name spells this attribute; letter case does not count
 // (RFC 7643 §2.1).
-func (a *Attribute) Is(name string) bool {
+func (a *Attribute) HasName(name string) bool {
 	if strings.EqualFold(a.Name, name) {
 		return true
 	}
@@ -121,7 +121,7 @@ func (a *Attribute) Is(name string) bool {
 
 // Sub finds a sub-attribute by name, or nil.
 func (a *Attribute) Sub(name string) *Attribute {
-	return find(a.SubAttributes, name)
+	return findAttribute(a.SubAttributes, name)
 }
 
 // Stored reports whether the attribute is part of the stored document. Not stored
@@ -130,8 +130,8 @@ func (a *Attribute) Stored() bool {
 	return !a.Linked && a.Mutability != ReadOnly && a.Mutability != WriteOnly
 }
 
-// spelled finds an attribute by the spelling of its schema, which nearly all clients use.
-func spelled(list []Attribute, name string) *Attribute {
+// findExact finds an attribute by the spelling of its schema, which nearly all clients use.
+func findExact(list []Attribute, name string) *Attribute {
 	for i := range list {
 		if list[i].Name == name {
 			return &list[i]
@@ -140,12 +140,12 @@ func spelled(list []Attribute, name string) *Attribute {
 	return nil
 }
 
-func find(list []Attribute, name string) *Attribute {
-	if a := spelled(list, name); a != nil {
+func findAttribute(list []Attribute, name string) *Attribute {
+	if a := findExact(list, name); a != nil {
 		return a
 	}
 	for i := range list {
-		if list[i].Is(name) {
+		if list[i].HasName(name) {
 			return &list[i]
 		}
 	}

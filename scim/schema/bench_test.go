@@ -2,7 +2,7 @@ package schema
 
 import "testing"
 
-const typical = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"],
+const typicalUser = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"],
 "externalId":"0180f909-9c5e-41c7-a4f7-6cfcd5b1441f","userName":"Test_User@contoso.example","active":true,"displayName":"BDFAIM","title":"T1",
 "emails":[{"primary":true,"type":"work","value":"Test_User@contoso.example"},{"type":"home","value":"t@home.example"}],
 "name":{"formatted":"Given Family","familyName":"Family","givenName":"Given"},"phoneNumbers":[{"type":"work","value":"56-357-7743"},{"type":"mobile","value":"56-357-7744"}],
@@ -12,7 +12,7 @@ func BenchmarkParse(b *testing.B) {
 	rt := User()
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, _, err := Parse(rt, []byte(typical), Interop()); err != nil {
+		if _, _, err := Parse(rt, []byte(typicalUser), Interop()); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -20,7 +20,7 @@ func BenchmarkParse(b *testing.B) {
 
 func BenchmarkEncode(b *testing.B) {
 	rt := User()
-	o, _, err := Parse(rt, []byte(typical), Interop())
+	o, _, err := Parse(rt, []byte(typicalUser), Interop())
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func BenchmarkEncode(b *testing.B) {
 
 func BenchmarkDecode(b *testing.B) {
 	rt := User()
-	o, _, err := Parse(rt, []byte(typical), Interop())
+	o, _, err := Parse(rt, []byte(typicalUser), Interop())
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -5,9 +5,9 @@ import "cmp"
 // Most of what clients send is in canonical form already. A Reader takes such values as they are,
 // without a copy, and without the paths that only its refusals need.
 
-// takes reports whether a value needs no reading. The values of a PATCH are always copied, because
+// canUseAsIs reports whether a value needs no reading. The values of a PATCH are always copied, because
 // they are changed afterwards.
-func (r *Reader) takes(a *Attribute, v any) bool { return !r.Partial && a.isCanonical(v) }
+func (r *Reader) canUseAsIs(a *Attribute, v any) bool { return !r.Partial && a.isCanonical(v) }
 
 // isCanonical reports whether a Reader would return the same value, or the same element of a
 // list, and tolerate nothing on the way.
@@ -19,7 +19,7 @@ func (a *Attribute) isCanonical(v any) bool {
 		return a.Type == TypeBoolean
 	case Object:
 		for name, inner := range v {
-			sub := spelled(a.SubAttributes, name)
+			sub := findExact(a.SubAttributes, name)
 			if sub == nil || sub.MultiValued || sub.Mutability == ReadOnly || !sub.isCanonical(inner) {
 				return false
 			}
@@ -36,12 +36,12 @@ func (a *Attribute) isCanonical(v any) bool {
 // spelling has set it before.
 func (p *parser) putCanonical(o Object, in *Schema, key string, v any) bool {
 	in = cmp.Or(in, p.rt.Core)
-	a := spelled(in.Attributes, key)
-	if a == nil || a.MultiValued || !a.Stored() || !p.takes(a, v) {
+	a := findExact(in.Attributes, key)
+	if a == nil || a.MultiValued || !a.Stored() || !p.canUseAsIs(a, v) {
 		return false
 	}
 	if in != p.rt.Core {
-		o = within(o, in.ID)
+		o = ensureObject(o, in.ID)
 	}
 	if _, repeated := o[key]; repeated {
 		return false

@@ -23,7 +23,7 @@ func FuzzIsCanonical(f *testing.F) {
 				if !a.isCanonical(v) {
 					continue
 				}
-				if read, err := reader.Element(a, a.Name, v); err != nil || !Equal(read, v) || len(reader.Quirks) > 0 {
+				if read, err := reader.ReadElement(a, a.Name, v); err != nil || !Equal(read, v) || len(reader.Quirks) > 0 {
 					t.Errorf("%s takes %s as it is, but reads %v with %v: %v", a.Name, text, read, reader.Quirks, err)
 				}
 			}
@@ -31,7 +31,7 @@ func FuzzIsCanonical(f *testing.F) {
 	})
 }
 
-func TestIsCanonical_takesTheUsual(t *testing.T) {
+func TestIsCanonical_acceptsTypicalValue(t *testing.T) {
 	if !User().Attribute("emails").isCanonical(Object{"value": "a@example.com", "type": "work", "primary": true}) {
 		t.Error("an ordinary address is not taken as it is")
 	}

@@ -69,16 +69,16 @@ func SchemaDocument(s *Schema, base string) SchemaDoc {
 	return SchemaDoc{
 		Schemas:     []string{SchemaURN},
 		ID:          s.ID,
-		Name:        cmp.Or(s.Name, nameIn(s.ID)),
+		Name:        cmp.Or(s.Name, nameFromURN(s.ID)),
 		Description: s.Description,
 		Attributes:  attributeDocs(s.Attributes),
 		Meta:        DocumentMeta{ResourceType: "Schema", Location: base + "/Schemas/" + s.ID},
 	}
 }
 
-// nameIn finds the name of a schema that has none in its URN, such as Badge in
+// nameFromURN finds the name of a schema that has none in its URN, such as Badge in
 // urn:example:scim:schemas:Badge:1.0:User: clients call its type so.
-func nameIn(urn string) string {
+func nameFromURN(urn string) string {
 	parts := strings.Split(urn, ":")
 	for _, part := range slices.Backward(parts) {
 		if isAttributeName(part) && !strings.EqualFold(part, "User") && !strings.EqualFold(part, "Group") {

@@ -14,7 +14,7 @@ func TestDocs_quirks(t *testing.T) {
 	want := "| quirk | what is sent, and what happens with it | who needs it | documented in | conversations | profiles |\n" +
 		"|---|---|---|---|---|---|\n"
 	for i, row := range schema.QuirkTable() {
-		want += "| `" + row.Name + "` | " + row.Tolerated + " | " + row.Needs + " | " + row.Shown + " | " +
+		want += "| `" + row.Name + "` | " + row.Description + " | " + row.NeededBy + " | " + row.Source + " | " +
 			strings.Join(row.Fixtures, ", ") + " | " + profilesWith(schema.Quirk(i)) + " |\n"
 	}
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "scim-compatibility.md"))

@@ -2,9 +2,9 @@ package schema
 
 import "slices"
 
-// IsNothing tells which JSON values mean "no value" (RFC 7643 §2.5): null, "",
+// IsUnassigned tells which JSON values mean "no value" (RFC 7643 §2.5): null, "",
 // [] and {}.
-func IsNothing(v any) bool {
+func IsUnassigned(v any) bool {
 	switch v := v.(type) {
 	case nil:
 		return true
@@ -22,25 +22,25 @@ func IsNothing(v any) bool {
 // (RFC 7643 §2.4).
 var labels = []string{"type", "primary", "display"}
 
-// Empty reports whether a value of the attribute, or an element of its list, is
+// IsEmpty reports whether a value of the attribute, or an element of its list, is
 // none: nothing, or an object that holds nothing. Labels alone are nothing,
 // because they would describe what is not there.
-func (a *Attribute) Empty(v any) bool {
+func (a *Attribute) IsEmpty(v any) bool {
 	o, isObject := v.(Object)
 	if !isObject {
-		return IsNothing(v)
+		return IsUnassigned(v)
 	}
-	labelled := a.isLabelled()
+	ignoreLabels := a.canHaveLabels()
 	for name, inner := range o {
-		if !IsNothing(inner) && !(labelled && slices.Contains(labels, name)) {
+		if !IsUnassigned(inner) && !(ignoreLabels && slices.Contains(labels, name)) {
 			return false
 		}
 	}
 	return true
 }
 
-// isLabelled reports whether the elements of a list have something besides labels
+// canHaveLabels reports whether the elements of a list have something besides labels
 // to put them on.
-func (a *Attribute) isLabelled() bool {
+func (a *Attribute) canHaveLabels() bool {
 	return a.MultiValued && slices.ContainsFunc(a.SubAttributes, func(sub Attribute) bool { return !slices.Contains(labels, sub.Name) })
 }

@@ -16,7 +16,7 @@ import (
 // brace, without decoding.
 func Encode(rt *ResourceType, o Object) []byte {
 	w := writer{storedOnly: true}
-	return w.resource(rt, o)
+	return w.writeResource(rt, o)
 }
 
 // Marshal returns the whole resource as an answer, in the order of the schema:
@@ -25,7 +25,7 @@ func Encode(rt *ResourceType, o Object) []byte {
 // them.
 func Marshal(rt *ResourceType, o Object) []byte {
 	var w writer
-	return w.resource(rt, o)
+	return w.writeResource(rt, o)
 }
 
 // Decode brings stored bytes back. It trusts their form, and leaves out
@@ -37,14 +37,14 @@ func Decode(rt *ResourceType, stored []byte) (Object, error) {
 	}
 	o, ok := v.(Object)
 	if !ok {
-		return nil, Fail(InvalidSyntax, "", "a stored resource is not a JSON object")
+		return nil, NewError(InvalidSyntax, "", "a stored resource is not a JSON object")
 	}
 	for key, v := range o {
 		if _, nested := v.(Object); nested && rt.Attribute(key) == nil && rt.Extension(key) == nil {
 			delete(o, key)
 		}
 	}
-	o["schemas"] = InUse(rt, o)
+	o["schemas"] = SchemasInUse(rt, o)
 	return o, nil
 }
 
@@ -53,69 +53,69 @@ type writer struct {
 	out        []byte
 }
 
-func (w *writer) resource(rt *ResourceType, o Object) []byte {
+func (w *writer) writeResource(rt *ResourceType, o Object) []byte {
 	w.out = make([]byte, 0, 1280) // room for most people
 	urns, ok := o["schemas"].([]any)
 	if !ok || w.storedOnly {
-		urns = InUse(rt, o)
+		urns = SchemasInUse(rt, o)
 	}
 	w.out = append(w.out, `{"schemas":`...)
-	w.value(nil, urns)
+	w.writeValue(nil, urns)
 	for i := range rt.common {
 		if a := &rt.common[i]; a.Name != "schemas" && a.Name != "meta" {
-			w.member(a, o)
+			w.writeAttribute(a, o)
 		}
 	}
 	for i := range rt.Core.Attributes {
-		w.member(&rt.Core.Attributes[i], o)
+		w.writeAttribute(&rt.Core.Attributes[i], o)
 	}
 	for _, e := range rt.Extensions {
-		w.extension(e.Schema, o)
+		w.writeExtension(e.Schema, o)
 	}
-	w.member(rt.Attribute("meta"), o)
+	w.writeAttribute(rt.Attribute("meta"), o)
 	w.out = append(w.out, '}')
 	return w.out
 }
 
-func (w *writer) extension(s *Schema, o Object) {
+func (w *writer) writeExtension(s *Schema, o Object) {
 	ext, ok := o[s.ID].(Object)
 	if !ok || len(ext) == 0 {
 		return
 	}
-	w.comma()
+	w.writeComma()
 	w.out = AppendString(w.out, s.ID)
 	w.out = append(w.out, ':')
-	w.object(s.Attributes, ext)
+	w.writeObject(s.Attributes, ext)
 }
 
-// member writes one attribute of an object that already has its brace, if the
+// writeAttribute writes one attribute of an object that already has its brace, if the
 // object has it.
-func (w *writer) member(a *Attribute, o Object) {
+func (w *writer) writeAttribute(a *Attribute, o Object) {
 	v, ok := o[a.Name]
 	if !ok || v == nil || a.Returned == ReturnedNever || w.storedOnly && !a.Stored() {
 		return
 	}
-	w.comma()
+	w.writeComma()
 	w.out = AppendString(w.out, a.Name)
 	w.out = append(w.out, ':')
-	w.value(a, v)
+	w.writeValue(a, v)
 }
 
-func (w *writer) comma() {
+func (w *writer) writeComma() {
 	if last := w.out[len(w.out)-1]; last != '{' && last != '[' {
 		w.out = append(w.out, ',')
 	}
 }
 
-func (w *writer) object(attributes []Attribute, o Object) {
+func (w *writer) writeObject(attributes []Attribute, o Object) {
 	w.out = append(w.out, '{')
 	for i := range attributes {
-		w.member(&attributes[i], o)
+		w.writeAttribute(&attributes[i], o)
 	}
 	w.out = append(w.out, '}')
 }
 
-func (w *writer) value(a *Attribute, v any) {
+func (w *writer) writeValue(a *Attribute, v any) {
 	switch v := v.(type) {
 	case string:
 		w.out = AppendString(w.out, v)
@@ -129,7 +129,7 @@ func (w *writer) value(a *Attribute, v any) {
 			if i > 0 {
 				w.out = append(w.out, ',')
 			}
-			w.value(a, element)
+			w.writeValue(a, element)
 		}
 		w.out = append(w.out, ']')
 	case Object:
@@ -137,7 +137,7 @@ func (w *writer) value(a *Attribute, v any) {
 			w.out = append(w.out, "{}"...)
 			return
 		}
-		w.object(a.SubAttributes, v)
+		w.writeObject(a.SubAttributes, v)
 	default:
 		w.out = append(w.out, "null"...)
 	}

@@ -39,8 +39,8 @@ type Error struct {
 // Error returns the detail, with the scimType in front.
 func (e *Error) Error() string { return e.ScimType + ": " + e.Detail }
 
-// Fail builds an Error; format and args make the detail.
-func Fail(scimType, path, format string, args ...any) *Error {
+// NewError builds an Error; format and args make the detail.
+func NewError(scimType, path, format string, args ...any) *Error {
 	return &Error{ScimType: scimType, Path: path, Detail: fmt.Sprintf(format, args...)}
 }
 
@@ -49,10 +49,10 @@ const quoteLimit = 80
 
 // Quote shows a client's text in an error: quoted, and cut when it is long.
 func Quote(s string) string {
-	return fmt.Sprintf("%q", clip(s, quoteLimit))
+	return fmt.Sprintf("%q", truncate(s, quoteLimit))
 }
 
-func clip(s string, limit int) string {
+func truncate(s string, limit int) string {
 	if len(s) <= limit {
 		return s
 	}

@@ -34,25 +34,25 @@ func ParseExtension(document []byte) (*Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := fieldsOf("", v, "schemas", "id", "name", "description", "attributes", "meta", "resource")
+	f, err := newFieldReader("", v, "schemas", "id", "name", "description", "attributes", "meta", "resource")
 	if err != nil {
 		return nil, err
 	}
-	s := &Schema{ID: f.text("id"), Name: f.text("name"), Description: f.text("description")}
-	list := f.list("attributes")
+	s := &Schema{ID: f.getString("id"), Name: f.getString("name"), Description: f.getString("description")}
+	list := f.getList("attributes")
 	switch {
 	case f.err != nil:
 		return nil, f.err
 	case !isExtensionURN(s.ID):
-		return nil, misplaced("id", "must be a URN of at most %d letters, digits and -._~:, such as urn:example:scim:schemas:Badge:1.0:User", maxURN)
-	case isStandard(s.ID):
-		return nil, misplaced("id", "%s belongs to the SCIM standard", s.ID)
+		return nil, errorAt("id", "must be a URN of at most %d letters, digits and -._~:, such as urn:example:scim:schemas:Badge:1.0:User", maxURN)
+	case isStandardURN(s.ID):
+		return nil, errorAt("id", "%s belongs to the SCIM standard", s.ID)
 	case len(list) == 0:
-		return nil, misplaced("attributes", "a schema needs at least one attribute")
+		return nil, errorAt("attributes", "a schema needs at least one attribute")
 	case len(list) > MaxExtensionAttributes:
-		return nil, misplaced("attributes", "%d attributes; at most %d are allowed", len(list), MaxExtensionAttributes)
+		return nil, errorAt("attributes", "%d attributes; at most %d are allowed", len(list), MaxExtensionAttributes)
 	}
-	s.Attributes, err = extensionAttributes("attributes", list, false)
+	s.Attributes, err = parseExtensionAttributes("attributes", list, false)
 	return s, err
 }
 
@@ -71,9 +71,9 @@ func isExtensionURN(urn string) bool {
 	return len(parts) == 3 && strings.EqualFold(parts[0], "urn") && len(parts[1]) > 1 && parts[2] != "" && !strings.HasSuffix(urn, ":")
 }
 
-// isStandard reports whether the RFCs gave a meaning to the URN, or to names below
+// isStandardURN reports whether the RFCs gave a meaning to the URN, or to names below
 // it.
-func isStandard(urn string) bool {
+func isStandardURN(urn string) bool {
 	urn = strings.ToLower(urn) + ":"
 	return slices.ContainsFunc([]string{
 		"urn:ietf:params:scim:schemas:core:", "urn:ietf:params:scim:api:", strings.ToLower(EnterpriseURN) + ":",
@@ -99,61 +99,61 @@ func isAttributeName(name string) bool {
 	return name != "" && len(name) <= maxName
 }
 
-func extensionAttributes(place string, list []any, sub bool) ([]Attribute, error) {
+func parseExtensionAttributes(location string, list []any, sub bool) ([]Attribute, error) {
 	attributes := make([]Attribute, 0, len(list))
 	for i, item := range list {
-		at := place + "[" + strconv.Itoa(i) + "]"
-		a, err := extensionAttribute(at, item, sub)
+		itemLocation := location + "[" + strconv.Itoa(i) + "]"
+		a, err := parseExtensionAttribute(itemLocation, item, sub)
 		if err != nil {
 			return nil, err
 		}
-		if find(attributes, a.Name) != nil {
-			return nil, misplaced(at+".name", "%s is the name of two attributes; letter case does not count", Quote(a.Name))
+		if findAttribute(attributes, a.Name) != nil {
+			return nil, errorAt(itemLocation+".name", "%s is the name of two attributes; letter case does not count", Quote(a.Name))
 		}
 		attributes = append(attributes, a)
 	}
 	return attributes, nil
 }
 
-func extensionAttribute(place string, v any, sub bool) (Attribute, error) {
-	f, err := fieldsOf(place, v, "name", "type", "multiValued", "description", "required", "canonicalValues", "caseExact",
+func parseExtensionAttribute(location string, v any, sub bool) (Attribute, error) {
+	f, err := newFieldReader(location, v, "name", "type", "multiValued", "description", "required", "canonicalValues", "caseExact",
 		"mutability", "returned", "uniqueness", "referenceTypes", "subAttributes")
 	if err != nil {
 		return Attribute{}, err
 	}
 	a := Attribute{
-		Name:            f.text("name"),
-		Type:            Type(f.word("type", typeNames[:])),
-		MultiValued:     f.flag("multiValued"),
-		Description:     f.text("description"),
-		Required:        f.flag("required"),
-		CanonicalValues: f.texts("canonicalValues"),
-		CaseExact:       f.flag("caseExact"),
-		Mutability:      Mutable(f.word("mutability", mutableNames[:])),
-		Returned:        Returned(f.word("returned", returnedNames[:])),
-		Uniqueness:      Unique(f.word("uniqueness", uniqueNames[:])),
-		ReferenceTypes:  f.texts("referenceTypes"),
+		Name:            f.getString("name"),
+		Type:            Type(f.getEnum("type", typeNames[:])),
+		MultiValued:     f.getBool("multiValued"),
+		Description:     f.getString("description"),
+		Required:        f.getBool("required"),
+		CanonicalValues: f.getStrings("canonicalValues"),
+		CaseExact:       f.getBool("caseExact"),
+		Mutability:      Mutable(f.getEnum("mutability", mutableNames[:])),
+		Returned:        Returned(f.getEnum("returned", returnedNames[:])),
+		Uniqueness:      Unique(f.getEnum("uniqueness", uniqueNames[:])),
+		ReferenceTypes:  f.getStrings("referenceTypes"),
 	}
-	subs := f.list("subAttributes")
+	subs := f.getList("subAttributes")
 	if f.err != nil {
 		return a, f.err
 	}
-	if f.given("returned") == nil && a.Mutability == WriteOnly {
+	if f.get("returned") == nil && a.Mutability == WriteOnly {
 		a.Returned = ReturnedNever
 	}
 	if a.Type == TypeBinary || a.Type == TypeReference {
 		a.CaseExact = true
 	}
 	if a.Type == TypeReference && len(a.ReferenceTypes) == 0 {
-		a.ReferenceTypes = anywhere
+		a.ReferenceTypes = defaultReferenceTypes
 	}
-	if err := checkExtensionAttribute(place, &a, len(subs), sub); err != nil {
+	if err := checkExtensionAttribute(location, &a, len(subs), sub); err != nil {
 		return a, err
 	}
-	if a.SubAttributes, err = extensionAttributes(place+".subAttributes", subs, true); err != nil {
+	if a.SubAttributes, err = parseExtensionAttributes(location+".subAttributes", subs, true); err != nil {
 		return a, err
 	}
-	a.whole = slices.ContainsFunc(a.SubAttributes, func(s Attribute) bool { return !isDefaultSub(s.Name) })
+	a.compareAll = slices.ContainsFunc(a.SubAttributes, func(s Attribute) bool { return !isDefaultSub(s.Name) })
 	return a, nil
 }
 
@@ -164,16 +164,16 @@ func isDefaultSub(name string) bool {
 		func(known string) bool { return strings.EqualFold(known, name) })
 }
 
-// anywhere is what a reference leads to whose schema does not say it. RFC 7643 §7
+// defaultReferenceTypes is what a reference leads to whose schema does not say it. RFC 7643 §7
 // wants it said, and clients make types of it.
-var anywhere = []string{"external"}
+var defaultReferenceTypes = []string{"external"}
 
 // checkExtensionAttribute is the table of what an attribute may not be.
-func checkExtensionAttribute(place string, a *Attribute, subs int, sub bool) error {
+func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) error {
 	isComplex := a.Type == TypeComplex
 	rules := []struct {
-		broken        bool
-		member, wrong string
+		violated       bool
+		field, message string
 	}{
 		{!isAttributeName(a.Name), "name", "must begin with a letter and hold only letters, digits, $, - and _, at most " + strconv.Itoa(maxName)},
 		{sub && isComplex, "type", "a sub-attribute cannot be complex"},
@@ -190,8 +190,8 @@ func checkExtensionAttribute(place string, a *Attribute, subs int, sub bool) err
 		{subs > MaxSubAttributes, "subAttributes", strconv.Itoa(subs) + " sub-attributes; at most " + strconv.Itoa(MaxSubAttributes) + " are allowed"},
 	}
 	for _, rule := range rules {
-		if rule.broken {
-			return misplaced(place+"."+rule.member, "%s", rule.wrong)
+		if rule.violated {
+			return errorAt(location+"."+rule.field, "%s", rule.message)
 		}
 	}
 	return nil
@@ -236,7 +236,7 @@ func compactAttributes(list []Attribute) []compactAttribute {
 			CanonicalValues: a.CanonicalValues, CaseExact: a.CaseExact, ReferenceTypes: a.ReferenceTypes,
 			SubAttributes: compactAttributes(a.SubAttributes),
 		}
-		if slices.Equal(a.ReferenceTypes, anywhere) {
+		if slices.Equal(a.ReferenceTypes, defaultReferenceTypes) {
 			out[i].ReferenceTypes = nil
 		}
 		if a.Mutability != ReadWrite {
@@ -249,159 +249,159 @@ func compactAttributes(list []Attribute) []compactAttribute {
 	return out
 }
 
-// Widens reports whether every value that is stored under old stays what it is
+// CheckCompatible reports whether every value that is stored under old stays what it is
 // under next: attributes may be added; descriptions, canonical values, reference
 // types and the moment of return may change; nothing may go or become something
 // else. The error is an *Error that names the attribute.
-func Widens(old, next *Schema) error {
+func CheckCompatible(old, next *Schema) error {
 	if old.ID != next.ID {
-		return Fail(Mutability, "id", "id is %s and cannot become %s, not even in letter case", old.ID, next.ID)
+		return NewError(Mutability, "id", "id is %s and cannot become %s, not even in letter case", old.ID, next.ID)
 	}
-	return widens("", old.Attributes, next.Attributes)
+	return checkCompatibleAttributes("", old.Attributes, next.Attributes)
 }
 
-func widens(prefix string, old, next []Attribute) error {
+func checkCompatibleAttributes(prefix string, old, next []Attribute) error {
 	for i := range old {
-		was := &old[i]
-		name := prefix + was.Name
-		is := find(next, was.Name)
-		if is == nil || is.Name != was.Name {
-			return Fail(Mutability, name, "%s must stay, in this spelling, since values of it may be stored", name)
+		oldAttr := &old[i]
+		name := prefix + oldAttr.Name
+		newAttr := findAttribute(next, oldAttr.Name)
+		if newAttr == nil || newAttr.Name != oldAttr.Name {
+			return NewError(Mutability, name, "%s must stay, in this spelling, since values of it may be stored", name)
 		}
-		for _, facet := range []struct {
-			name    string
-			was, is string
+		for _, characteristic := range []struct {
+			name     string
+			from, to string
 		}{
-			{"type", was.Type.String(), is.Type.String()},
-			{"multiValued", strconv.FormatBool(was.MultiValued), strconv.FormatBool(is.MultiValued)},
-			{"mutability", was.Mutability.String(), is.Mutability.String()},
-			{"caseExact", strconv.FormatBool(was.CaseExact), strconv.FormatBool(is.CaseExact)},
+			{"type", oldAttr.Type.String(), newAttr.Type.String()},
+			{"multiValued", strconv.FormatBool(oldAttr.MultiValued), strconv.FormatBool(newAttr.MultiValued)},
+			{"mutability", oldAttr.Mutability.String(), newAttr.Mutability.String()},
+			{"caseExact", strconv.FormatBool(oldAttr.CaseExact), strconv.FormatBool(newAttr.CaseExact)},
 		} {
-			if facet.was != facet.is {
-				return Fail(Mutability, name, "%s of %s is %s and cannot become %s, since values of it may be stored", facet.name, name, facet.was, facet.is)
+			if characteristic.from != characteristic.to {
+				return NewError(Mutability, name, "%s of %s is %s and cannot become %s, since values of it may be stored", characteristic.name, name, characteristic.from, characteristic.to)
 			}
 		}
-		if err := widens(name+".", was.SubAttributes, is.SubAttributes); err != nil {
+		if err := checkCompatibleAttributes(name+".", oldAttr.SubAttributes, newAttr.SubAttributes); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Clash refuses a schema that cannot stand beside another one of the same
+// CheckConflict refuses a schema that cannot stand beside another one of the same
 // resource type: they have one URN, or the name of an attribute, written with its
 // URN, is the URN of the other. The error is an *Error.
-func Clash(s, other *Schema) error {
+func CheckConflict(s, other *Schema) error {
 	if strings.EqualFold(s.ID, other.ID) {
-		return Fail(Uniqueness, "id", "there is a schema %s already", other.ID)
+		return NewError(Uniqueness, "id", "there is a schema %s already", other.ID)
 	}
 	for _, pair := range [][2]*Schema{{s, other}, {other, s}} {
 		short, long := pair[0], pair[1]
 		for i := range short.Attributes {
 			if name := short.ID + ":" + short.Attributes[i].Name; strings.EqualFold(name, long.ID) {
-				return Fail(Uniqueness, "id", "%s is both a schema and the attribute %s of %s", long.ID, short.Attributes[i].Name, short.ID)
+				return NewError(Uniqueness, "id", "%s is both a schema and the attribute %s of %s", long.ID, short.Attributes[i].Name, short.ID)
 			}
 		}
 	}
 	return nil
 }
 
-// misplaced is an error at a place of a schema document.
-func misplaced(place, format string, args ...any) error {
-	e := Fail(InvalidValue, place, format, args...)
-	e.Detail = place + ": " + e.Detail
+// errorAt is an error at a place of a schema document.
+func errorAt(location, format string, args ...any) error {
+	e := NewError(InvalidValue, location, format, args...)
+	e.Detail = location + ": " + e.Detail
 	return e
 }
 
-// fields reads the members of one object of a schema document. Its first error
+// fieldReader reads the members of one object of a schema document. Its first error
 // stays, and what is read after it means nothing.
-type fields struct {
-	place string
-	o     Object // by the names that were expected
-	err   error
+type fieldReader struct {
+	location string
+	o        Object // by the names that were expected
+	err      error
 }
 
-func fieldsOf(place string, v any, names ...string) (*fields, error) {
+func newFieldReader(location string, v any, names ...string) (*fieldReader, error) {
 	o, ok := v.(Object)
-	if !ok && place == "" {
-		return nil, Fail(InvalidSyntax, "", "a schema must be a JSON object, but is %s", describe(v))
+	if !ok && location == "" {
+		return nil, NewError(InvalidSyntax, "", "a schema must be a JSON object, but is %s", describeValue(v))
 	}
-	f := &fields{place: place, o: Object{}}
+	f := &fieldReader{location: location, o: Object{}}
 	if !ok {
-		return nil, misplaced(place, "must be an object, but is %s", describe(v))
+		return nil, errorAt(location, "must be an object, but is %s", describeValue(v))
 	}
 	for _, key := range sortedKeys(o) {
 		i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, key) })
 		if i < 0 {
-			return nil, misplaced(f.at(clip(key, quoteLimit)), "is not a member of a schema (RFC 7643 §7)")
+			return nil, errorAt(f.fieldPath(truncate(key, quoteLimit)), "is not a member of a schema (RFC 7643 §7)")
 		}
-		if _, twice := f.o[names[i]]; twice {
-			return nil, misplaced(f.at(names[i]), "occurs twice, in different spellings")
+		if _, duplicate := f.o[names[i]]; duplicate {
+			return nil, errorAt(f.fieldPath(names[i]), "occurs twice, in different spellings")
 		}
 		f.o[names[i]] = o[key]
 	}
 	return f, nil
 }
 
-func (f *fields) at(name string) string {
-	if f.place == "" {
+func (f *fieldReader) fieldPath(name string) string {
+	if f.location == "" {
 		return name
 	}
-	return f.place + "." + name
+	return f.location + "." + name
 }
 
-func (f *fields) given(name string) any { return f.o[name] }
+func (f *fieldReader) get(name string) any { return f.o[name] }
 
-func (f *fields) wrong(name, wanted string) {
+func (f *fieldReader) setTypeError(name, wanted string) {
 	if f.err == nil {
-		f.err = misplaced(f.at(name), "must be %s, but is %s", wanted, describe(f.o[name]))
+		f.err = errorAt(f.fieldPath(name), "must be %s, but is %s", wanted, describeValue(f.o[name]))
 	}
 }
 
-func (f *fields) text(name string) string {
+func (f *fieldReader) getString(name string) string {
 	text, ok := f.o[name].(string)
 	if !ok && f.o[name] != nil {
-		f.wrong(name, "a string")
+		f.setTypeError(name, "a string")
 	}
 	return text
 }
 
-func (f *fields) flag(name string) bool {
+func (f *fieldReader) getBool(name string) bool {
 	flag, ok := f.o[name].(bool)
 	if !ok && f.o[name] != nil {
-		f.wrong(name, "true or false")
+		f.setTypeError(name, "true or false")
 	}
 	return flag
 }
 
-// word returns the index of one of some words; the first one is the default.
-func (f *fields) word(name string, words []string) int {
+// getEnum returns the index of one of some words; the first one is the default.
+func (f *fieldReader) getEnum(name string, allowed []string) int {
 	if f.o[name] == nil {
 		return 0
 	}
 	text, _ := f.o[name].(string)
-	i := slices.IndexFunc(words, func(word string) bool { return strings.EqualFold(word, text) })
+	i := slices.IndexFunc(allowed, func(candidate string) bool { return strings.EqualFold(candidate, text) })
 	if i < 0 {
-		f.wrong(name, "one of "+strings.Join(words, ", "))
+		f.setTypeError(name, "one of "+strings.Join(allowed, ", "))
 		return 0
 	}
 	return i
 }
 
-func (f *fields) list(name string) []any {
+func (f *fieldReader) getList(name string) []any {
 	list, ok := f.o[name].([]any)
 	if !ok && f.o[name] != nil {
-		f.wrong(name, "a list")
+		f.setTypeError(name, "a list")
 	}
 	return list
 }
 
-func (f *fields) texts(name string) []string {
+func (f *fieldReader) getStrings(name string) []string {
 	var texts []string
-	for i, item := range f.list(name) {
+	for i, item := range f.getList(name) {
 		text, ok := item.(string)
 		if !ok && f.err == nil {
-			f.err = misplaced(f.at(name)+"["+strconv.Itoa(i)+"]", "must be a string, but is %s", describe(item))
+			f.err = errorAt(f.fieldPath(name)+"["+strconv.Itoa(i)+"]", "must be a string, but is %s", describeValue(item))
 		}
 		texts = append(texts, text)
 	}

@@ -34,7 +34,7 @@ const badge = `{
     {"name": "value"}, {"name": "type"}, {"name": "primary", "type": "boolean"}, {"name": "until", "type": "dateTime"}]}
  ]}`
 
-func parsed(t testing.TB, document string) *schema.Schema {
+func mustParseExtension(t testing.TB, document string) *schema.Schema {
 	t.Helper()
 	s, err := schema.ParseExtension([]byte(document))
 	if err != nil {
@@ -43,7 +43,7 @@ func parsed(t testing.TB, document string) *schema.Schema {
 	return s
 }
 
-func refusal(err error) (place, detail string) {
+func errorPathAndDetail(err error) (path, detail string) {
 	var e *schema.Error
 	if !errors.As(err, &e) {
 		return "", fmt.Sprint(err)
@@ -52,7 +52,7 @@ func refusal(err error) (place, detail string) {
 }
 
 func TestParseExtension(t *testing.T) {
-	s := parsed(t, badge)
+	s := mustParseExtension(t, badge)
 	if s.ID != "urn:example:scim:Badge" || s.Name != "Badge" || len(s.Attributes) != 14 {
 		t.Fatalf("got %+v", s)
 	}
@@ -63,9 +63,9 @@ func TestParseExtension(t *testing.T) {
 		t.Error("exact case")
 	}
 	canonical := schema.CanonicalSchema(s)
-	again := parsed(t, string(canonical))
-	if !reflect.DeepEqual(again, s) || string(schema.CanonicalSchema(again)) != string(canonical) {
-		t.Errorf("%s reads back as %+v", canonical, again)
+	reparsed := mustParseExtension(t, string(canonical))
+	if !reflect.DeepEqual(reparsed, s) || string(schema.CanonicalSchema(reparsed)) != string(canonical) {
+		t.Errorf("%s reads back as %+v", canonical, reparsed)
 	}
 	want := `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Schema"],"id":"urn:example:scim:Badge","name":"Badge","description":"What opens <doors> & gates",` +
 		`"attributes":[{"name":"number","type":"integer","description":"Printed on it","mutability":"immutable"},{"name":"colour","type":"string","canonicalValues":["red","blue"]},`
@@ -76,7 +76,7 @@ func TestParseExtension(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := parsed(t, string(served)); !reflect.DeepEqual(got, s) {
+	if got := mustParseExtension(t, string(served)); !reflect.DeepEqual(got, s) {
 		t.Errorf("the served document reads back as %+v", got)
 	}
 	if err := (&directory.Schema{URN: s.ID, Resource: "User", Document: string(canonical)}).Validate(); err != nil {
@@ -94,7 +94,7 @@ func TestParseExtension_errors(t *testing.T) {
 		return strings.Join(parts, ",")
 	}
 	head := func(id string) string { return `{"id":"` + id + `","attributes":[{"name":"a"}]}` }
-	tests := []struct{ name, document, place, mention string }{
+	tests := []struct{ name, document, path, mention string }{
 		{"no JSON", `{`, "", "JSON"},
 		{"no object", `[]`, "", "object"},
 		{"no id", `{"attributes":[{"name":"a"}]}`, "id", "URN"},
@@ -143,18 +143,18 @@ func TestParseExtension_errors(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := schema.ParseExtension([]byte(test.document))
-			place, detail := refusal(err)
-			if err == nil || place != test.place || !strings.Contains(detail, test.mention) || !strings.HasPrefix(detail, place) {
-				t.Errorf("got %q, %q", place, detail)
+			path, detail := errorPathAndDetail(err)
+			if err == nil || path != test.path || !strings.Contains(detail, test.mention) || !strings.HasPrefix(detail, path) {
+				t.Errorf("got %q, %q", path, detail)
 			}
 		})
 	}
-	parsed(t, one(many(100)))
-	parsed(t, `{"ID":"urn:example:x","Attributes":[{"NAME":"$ref"},{"name":"a-b_c$1"}],"meta":{"x":1},"resource":"User"}`)
+	mustParseExtension(t, one(many(100)))
+	mustParseExtension(t, `{"ID":"urn:example:x","Attributes":[{"NAME":"$ref"},{"name":"a-b_c$1"}],"meta":{"x":1},"resource":"User"}`)
 }
 
-func TestWidens(t *testing.T) {
-	old := parsed(t, badge)
+func TestCheckCompatible(t *testing.T) {
+	old := mustParseExtension(t, badge)
 	tests := []struct{ from, to, path string }{
 		{`"What opens <doors> & gates"`, `"x"`, ""},
 		{`["red", "blue"]`, `["green"]`, ""},
@@ -177,35 +177,35 @@ func TestWidens(t *testing.T) {
 		if next == badge {
 			t.Fatalf("%s is not there", test.from)
 		}
-		err := schema.Widens(old, parsed(t, next))
-		if path, detail := refusal(err); path != test.path && err != nil || (err == nil) != (test.path == "") || !strings.Contains(detail, test.path) {
+		err := schema.CheckCompatible(old, mustParseExtension(t, next))
+		if path, detail := errorPathAndDetail(err); path != test.path && err != nil || (err == nil) != (test.path == "") || !strings.Contains(detail, test.path) {
 			t.Errorf("%s -> %s: %v", test.from, test.to, err)
 		}
 	}
 }
 
-func TestClash(t *testing.T) {
-	short := parsed(t, `{"id":"urn:example:hr","attributes":[{"name":"User"},{"name":"grade"}]}`)
-	for urn, clashes := range map[string]bool{
+func TestCheckConflict(t *testing.T) {
+	short := mustParseExtension(t, `{"id":"urn:example:hr","attributes":[{"name":"User"},{"name":"grade"}]}`)
+	for urn, conflicts := range map[string]bool{
 		"urn:example:hr:User": true, "urn:EXAMPLE:hr:grade": true, "URN:example:HR": true,
 		"urn:example:hr:Person": false, "urn:example:hr:User:2.0": false, "urn:example:hrm": false,
 	} {
-		other := parsed(t, `{"id":"`+urn+`","attributes":[{"name":"a"}]}`)
-		if err := schema.Clash(short, other); (err != nil) != clashes {
+		other := mustParseExtension(t, `{"id":"`+urn+`","attributes":[{"name":"a"}]}`)
+		if err := schema.CheckConflict(short, other); (err != nil) != conflicts {
 			t.Errorf("%s: %v", urn, err)
 		}
-		if err := schema.Clash(other, short); (err != nil) != clashes {
+		if err := schema.CheckConflict(other, short); (err != nil) != conflicts {
 			t.Errorf("%s, the other way round: %v", urn, err)
 		}
 	}
 }
 
 // The URN of one is a prefix of the other's, and both have attributes of one name.
-func neighbours(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
+func withOverlappingSchemas(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
 	t.Helper()
 	var extensions []schema.Extension
 	for _, urn := range []string{"urn:example:hr:2.0", "urn:example:hr:2.0:Person", "urn:example:hr"} {
-		s := parsed(t, `{"id":"`+urn+`","attributes":[{"name":"grade","type":"integer"},{"name":"Person-no"},
+		s := mustParseExtension(t, `{"id":"`+urn+`","attributes":[{"name":"grade","type":"integer"},{"name":"Person-no"},
 			{"name":"seats","type":"complex","multiValued":true,"subAttributes":[{"name":"value"},{"name":"floor","type":"integer"}]}]}`)
 		extensions = append(extensions, schema.Extension{Schema: s})
 	}
@@ -214,7 +214,7 @@ func neighbours(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
 
 func TestExtension_resource(t *testing.T) {
 	for _, rt := range []*schema.ResourceType{schema.User(), schema.Group()} {
-		rt := neighbours(t, rt.With(schema.Extension{Schema: parsed(t, badge)}))
+		rt := withOverlappingSchemas(t, rt.With(schema.Extension{Schema: mustParseExtension(t, badge)}))
 		body := `{"userName":"u","displayName":"d",
 		 "URN:example:hr":{"GRADE":1,"Person-no":"a"}, "urn:example:hr:2.0":{"grade":2}, "urn:example:hr:2.0:Person":{"grade":"3","seats":[{"value":"A","floor":1},{"value":"A","floor":2}]},
 		 "urn:example:hr:2":{"grade":4},
@@ -253,9 +253,9 @@ func TestExtension_resource(t *testing.T) {
 }
 
 // What an organization defines does not take from an IdP what it could say before.
-func TestExtension_rootNames(t *testing.T) {
-	own := parsed(t, `{"id":"urn:example:own","attributes":[{"name":"department"},{"name":"shoe"},{"name":"title"}]}`)
-	rt := schema.User().With(schema.Extension{Schema: own})
+func TestExtension_unqualifiedNames(t *testing.T) {
+	custom := mustParseExtension(t, `{"id":"urn:example:own","attributes":[{"name":"department"},{"name":"shoe"},{"name":"title"}]}`)
+	rt := schema.User().With(schema.Extension{Schema: custom})
 	o, _, err := schema.Parse(rt, []byte(`{"schemas":["`+schema.UserURN+`"],"userName":"u","department":"D","shoe":"42","title":"T"}`), schema.Interop())
 	if err != nil {
 		t.Fatal(err)
@@ -268,7 +268,7 @@ func TestExtension_rootNames(t *testing.T) {
 }
 
 func TestExtension_projection(t *testing.T) {
-	rt := neighbours(t, schema.Group().With(schema.Extension{Schema: parsed(t, badge)}))
+	rt := withOverlappingSchemas(t, schema.Group().With(schema.Extension{Schema: mustParseExtension(t, badge)}))
 	o := schema.Object{"schemas": []any{schema.GroupURN}, "id": "1", "displayName": "d",
 		"urn:example:scim:Badge": schema.Object{"note": "n", "code": "c", "colour": "red", "office": schema.Object{"building": "B", "floor": json.Number("2")}},
 		"urn:example:hr":         schema.Object{"grade": json.Number("1")}, "urn:example:hr:2.0": schema.Object{"grade": json.Number("2")}}
@@ -290,14 +290,14 @@ func TestExtension_projection(t *testing.T) {
 			t.Errorf("%+v: an attribute that is returned on request must be cut", test)
 		}
 	}
-	if !schema.NewProjection(neighbours(t, schema.Group()), nil, nil).IsAll() {
+	if !schema.NewProjection(withOverlappingSchemas(t, schema.Group()), nil, nil).IsAll() {
 		t.Error("nothing needs to be cut")
 	}
 }
 
 func TestImmutable_resource(t *testing.T) {
 	const urn = "urn:example:scim:Badge"
-	rt := schema.User().With(schema.Extension{Schema: parsed(t, badge)})
+	rt := schema.User().With(schema.Extension{Schema: mustParseExtension(t, badge)})
 	before := schema.Object{"userName": "u", urn: schema.Object{"number": json.Number("7"), "office": schema.Object{"building": "B", "floor": json.Number("2")}}}
 	tests := []struct {
 		name  string
@@ -310,7 +310,7 @@ func TestImmutable_resource(t *testing.T) {
 		{"gone", schema.Object{}, urn + ":number"},
 	}
 	for _, test := range tests {
-		if path, _ := refusal(schema.CheckImmutable(rt, before, test.after)); path != test.path {
+		if path, _ := errorPathAndDetail(schema.CheckImmutable(rt, before, test.after)); path != test.path {
 			t.Errorf("%s: %q", test.name, path)
 		}
 	}
@@ -318,7 +318,7 @@ func TestImmutable_resource(t *testing.T) {
 		t.Errorf("a first value: %v", err)
 	}
 	put := schema.Object{"userName": "u"}
-	schema.CarryImmutable(rt, before, put)
+	schema.PreserveImmutable(rt, before, put)
 	want := `{"schemas":["` + schema.UserURN + `","` + urn + `"],"userName":"u","` + urn + `":{"number":7,"office":{"floor":2}}}`
 	if got := string(schema.Marshal(rt, put)); got != want || schema.CheckImmutable(rt, before, put) != nil {
 		t.Errorf("got %s", got)
@@ -329,7 +329,7 @@ func TestImmutable_resource(t *testing.T) {
 }
 
 // A filter must find what uniqueness refuses, or an IdP is told that a name is taken by nobody.
-func TestFold_ledger(t *testing.T) {
+func TestFold_matchesLedger(t *testing.T) {
 	texts := []string{"", "abc", "Rosa@Example.COM", "Straße", "STRASSE", "é", "e\u0301", "ΑΣΣ", "ﬁx", "Ａｎｎ", "x²", "Ꭰꭰ", "İ", "ǆ", "K", "ſ", "BC", "c", "Com", "om@"}
 	for _, text := range texts {
 		want := directory.Fold(text)
@@ -353,17 +353,17 @@ func FuzzParseExtension(f *testing.F) {
 	f.Fuzz(func(t *testing.T, document []byte) {
 		s, err := schema.ParseExtension(document)
 		if err != nil {
-			if place, detail := refusal(err); !strings.HasPrefix(detail, place) {
-				t.Fatalf("%q: %q, %q", document, place, detail)
+			if path, detail := errorPathAndDetail(err); !strings.HasPrefix(detail, path) {
+				t.Fatalf("%q: %q, %q", document, path, detail)
 			}
 			return
 		}
 		canonical := schema.CanonicalSchema(s)
-		again, err := schema.ParseExtension(canonical)
-		if err != nil || string(schema.CanonicalSchema(again)) != string(canonical) {
+		reparsed, err := schema.ParseExtension(canonical)
+		if err != nil || string(schema.CanonicalSchema(reparsed)) != string(canonical) {
 			t.Fatalf("%s: %v", canonical, err)
 		}
-		if err := schema.Widens(s, again); err != nil || schema.Widens(again, s) != nil {
+		if err := schema.CheckCompatible(s, reparsed); err != nil || schema.CheckCompatible(reparsed, s) != nil {
 			t.Fatalf("%s does not widen itself: %v", canonical, err)
 		}
 		if !directory.IsURN(s.ID) || (&directory.Schema{URN: s.ID, Resource: "User"}).Validate() != nil {

@@ -13,7 +13,7 @@ import (
 // means the same whether an index answers it or not. It costs nothing for ASCII
 // text without capitals.
 func Fold(s string) string {
-	if plain, lower := ascii(s); plain {
+	if plain, lower := classifyASCII(s); plain {
 		if lower {
 			return s
 		}
@@ -26,7 +26,7 @@ func Fold(s string) string {
 // Contains reports whether a text has a folded part once it is folded itself,
 // which ASCII text need not be.
 func Contains(text, folded string) bool {
-	if plain, lower := ascii(text); !plain || lower || folded == "" {
+	if plain, lower := classifyASCII(text); !plain || lower || folded == "" {
 		return strings.Contains(Fold(text), folded)
 	}
 	for start := 0; start+len(folded) <= len(text); start++ {
@@ -48,17 +48,17 @@ func lowerByte(c byte) byte {
 	return c
 }
 
-// foldNarrow is Fold for telling whether a list holds a value already. It keeps
+// foldForDuplicates is Fold for telling whether a list holds a value already. It keeps
 // apart what only looks alike, such as x² and x2: to find too much is harmless,
 // but of two values that were taken for one, one is lost.
-func foldNarrow(s string) string {
-	if plain, _ := ascii(s); plain {
+func foldForDuplicates(s string) string {
+	if plain, _ := classifyASCII(s); plain {
 		return Fold(s)
 	}
 	return norm.NFC.String(cases.Fold().String(norm.NFC.String(s)))
 }
 
-func ascii(s string) (plain, lower bool) {
+func classifyASCII(s string) (isASCII, lower bool) {
 	lower = true
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; {

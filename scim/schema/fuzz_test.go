@@ -13,12 +13,12 @@ import (
 // FuzzDecodeJSON: what is accepted is what encoding/json reads, and its bytes are stable; what is refused is
 // invalidSyntax.
 func FuzzDecodeJSON(f *testing.F) {
-	for _, text := range append(scimtest.Short(scimtest.HostileJSON()),
+	for _, text := range append(scimtest.FuzzSeeds(scimtest.HostileJSON()),
 		`{"a":[1,-0.5e+3,true,null,"x\u00e9\ud83d\ude00"]}`, `"\`, `[[[]]]`, `{"a":1,"a":2}`, ` 01`, "\ufeff1", `"\u0000"`) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		defer scimtest.Within(t, string(data))()
+		defer scimtest.LimitCPUTime(t, string(data))()
 		v, err := DecodeJSON(data)
 		if err != nil {
 			if scimType(err) != InvalidSyntax {
@@ -58,13 +58,13 @@ func FuzzGroup(f *testing.F) {
 }
 
 func fuzzResource(f *testing.F, rt *ResourceType) {
-	for _, text := range scimtest.Short(scimtest.HostileJSON()) {
+	for _, text := range scimtest.FuzzSeeds(scimtest.HostileJSON()) {
 		f.Add([]byte(text))
 	}
 	plain := Strict()
 	plain = plain.Without(JSONText) // so that JSON text within JSON text is not read once more
 	f.Fuzz(func(t *testing.T, body []byte) {
-		defer scimtest.Within(t, string(body))()
+		defer scimtest.LimitCPUTime(t, string(body))()
 		for _, d := range []Dialect{Strict(), Interop()} {
 			o, _, err := Parse(rt, body, d)
 			if err != nil {
@@ -73,13 +73,13 @@ func fuzzResource(f *testing.F, rt *ResourceType) {
 				}
 				continue
 			}
-			storable(t, rt, o, plain)
+			checkStorable(t, rt, o, plain)
 		}
 	})
 }
 
-// storable checks what must hold of every resource that was accepted.
-func storable(t *testing.T, rt *ResourceType, o Object, plain Dialect) {
+// checkStorable checks what must hold of every resource that was accepted.
+func checkStorable(t *testing.T, rt *ResourceType, o Object, plain Dialect) {
 	t.Helper()
 	stored := Encode(rt, o)
 	if !json.Valid(stored) {
@@ -89,18 +89,18 @@ func storable(t *testing.T, rt *ResourceType, o Object, plain Dialect) {
 	if err != nil {
 		t.Fatalf("%s does not decode: %v", stored, err)
 	}
-	if again := Encode(rt, back); !bytes.Equal(again, stored) {
-		t.Fatalf("stored as %s, then as %s", stored, again)
+	if reencoded := Encode(rt, back); !bytes.Equal(reencoded, stored) {
+		t.Fatalf("stored as %s, then as %s", stored, reencoded)
 	}
 	if err := CheckRequired(rt, back); err != nil {
 		t.Fatalf("%s was accepted: %v", stored, err)
 	}
-	put, _, err := Parse(rt, stored, plain)
+	reparsed, _, err := Parse(rt, stored, plain)
 	if err != nil {
 		t.Fatalf("%s cannot be put back: %v", stored, err)
 	}
-	if again := Encode(rt, put); !bytes.Equal(again, stored) {
-		t.Fatalf("%s was put back as %s", stored, again)
+	if reencoded := Encode(rt, reparsed); !bytes.Equal(reencoded, stored) {
+		t.Fatalf("%s was put back as %s", stored, reencoded)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestHostile(t *testing.T) {
 	for _, rt := range []*ResourceType{User(), Group()} {
 		for _, d := range []Dialect{Interop(), Strict()} {
 			for _, in := range scimtest.HostileJSON() {
-				done := scimtest.Within(t, in.Name)
+				done := scimtest.LimitCPUTime(t, in.Name)
 				if _, _, err := Parse(rt, []byte(in.Text), d); scimType(err) != InvalidSyntax && scimType(err) != InvalidValue {
 					t.Errorf("%s, %s: %v", rt.Name, in.Name, err)
 				}
@@ -119,8 +119,8 @@ func TestHostile(t *testing.T) {
 	}
 }
 
-// TestBounds: what is within the bounds of a body is read, what is beyond is refused, wherever it stands.
-func TestBounds(t *testing.T) {
+// TestParse_enforcesLimits: what is within the bounds of a body is read, what is beyond is refused, wherever it stands.
+func TestParse_enforcesLimits(t *testing.T) {
 	digits := strings.Repeat("9", MaxText+1)
 	for name, c := range map[string]struct {
 		rt   *ResourceType

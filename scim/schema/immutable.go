@@ -2,10 +2,10 @@ package schema
 
 import "reflect"
 
-// immutables lists the immutable attributes of a schema, and the immutable
+// immutableRefs lists the immutable attributes of a schema, and the immutable
 // sub-attributes of its single-valued attributes. The elements of a list are
 // replaced, never changed, so within them nothing is immutable.
-func immutables(s *Schema) []Ref {
+func immutableRefs(s *Schema) []Ref {
 	var refs []Ref
 	for i := range s.Attributes {
 		a := &s.Attributes[i]
@@ -25,26 +25,26 @@ func immutables(s *Schema) []Ref {
 // CheckImmutable refuses, as mutability, a resource in which an immutable value
 // is not what it was before (RFC 7643 §2.2). A first value may be set.
 func CheckImmutable(rt *ResourceType, before, after Object) error {
-	for _, ref := range rt.fixed {
+	for _, ref := range rt.immutable {
 		old := ref.value(before)
 		if old != nil && !reflect.DeepEqual(old, ref.value(after)) {
-			return Fail(Mutability, ref.String(), "%s is immutable and already has a value", ref)
+			return NewError(Mutability, ref.String(), "%s is immutable and already has a value", ref)
 		}
 	}
 	return nil
 }
 
-// CarryImmutable puts the immutable values that after leaves out into it: a PUT
+// PreserveImmutable puts the immutable values that after leaves out into it: a PUT
 // of a client that does not know them changes nothing about them (RFC 7644
 // §3.5.1). It changes after, schemas included.
-func CarryImmutable(rt *ResourceType, before, after Object) {
-	for _, ref := range rt.fixed {
+func PreserveImmutable(rt *ResourceType, before, after Object) {
+	for _, ref := range rt.immutable {
 		if old := ref.value(before); old != nil && ref.value(after) == nil {
 			ref.set(after, old)
 		}
 	}
-	if rt.fixed != nil {
-		after["schemas"] = InUse(rt, after)
+	if rt.immutable != nil {
+		after["schemas"] = SchemasInUse(rt, after)
 	}
 }
 
@@ -63,11 +63,11 @@ func (r Ref) value(o Object) any {
 
 func (r Ref) set(o Object, v any) {
 	if r.URN != "" {
-		o = within(o, r.URN)
+		o = ensureObject(o, r.URN)
 	}
 	if r.Sub == nil {
 		o[r.Attr.Name] = v
 		return
 	}
-	within(o, r.Attr.Name)[r.Sub.Name] = v
+	ensureObject(o, r.Attr.Name)[r.Sub.Name] = v
 }

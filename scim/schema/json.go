@@ -20,18 +20,18 @@ const (
 // surrogate, the character U+0000, text after the end.
 func DecodeJSON(body []byte) (any, error) {
 	if !utf8.Valid(body) {
-		return nil, Fail(InvalidSyntax, "", "the body is not valid UTF-8")
+		return nil, NewError(InvalidSyntax, "", "the body is not valid UTF-8")
 	}
 	r := jsonReader{s: strings.TrimPrefix(string(body), "\ufeff")}
-	r.space()
+	r.skipSpace()
 	if r.pos == len(r.s) {
-		return nil, Fail(InvalidSyntax, "", "the body is empty; a JSON object is expected")
+		return nil, NewError(InvalidSyntax, "", "the body is empty; a JSON object is expected")
 	}
-	v, err := r.value(0)
+	v, err := r.readValue(0)
 	if err != nil {
 		return nil, err
 	}
-	r.space()
+	r.skipSpace()
 	if r.pos < len(r.s) {
 		return nil, r.fail("unexpected text after the end of the JSON value")
 	}
@@ -47,10 +47,10 @@ type jsonReader struct {
 }
 
 func (r *jsonReader) fail(reason string) error {
-	return Fail(InvalidSyntax, "", "the body is not valid JSON at byte %d: %s", r.pos+1, reason)
+	return NewError(InvalidSyntax, "", "the body is not valid JSON at byte %d: %s", r.pos+1, reason)
 }
 
-func (r *jsonReader) space() {
+func (r *jsonReader) skipSpace() {
 	for r.pos < len(r.s) {
 		switch r.s[r.pos] {
 		case ' ', '\t', '\n', '\r':
@@ -69,19 +69,19 @@ func (r *jsonReader) peek() byte {
 	return 0
 }
 
-func (r *jsonReader) value(depth int) (any, error) {
+func (r *jsonReader) readValue(depth int) (any, error) {
 	if r.nodes++; r.nodes > MaxNodes {
 		return nil, r.fail("too many values")
 	}
 	switch c := r.peek(); {
 	case c == '{':
-		return r.object(depth + 1)
+		return r.readObject(depth + 1)
 	case c == '[':
-		return r.array(depth + 1)
+		return r.readArray(depth + 1)
 	case c == '"':
-		return r.string()
+		return r.readString()
 	case c == '-' || '0' <= c && c <= '9':
-		return r.number()
+		return r.readNumber()
 	}
 	for _, word := range [...]struct {
 		text  string
@@ -95,41 +95,41 @@ func (r *jsonReader) value(depth int) (any, error) {
 	return nil, r.fail("a value is expected")
 }
 
-func (r *jsonReader) object(depth int) (any, error) {
+func (r *jsonReader) readObject(depth int) (any, error) {
 	if depth > MaxDepth {
 		return nil, r.fail("too many levels of nesting")
 	}
 	r.pos++ // {
 	o := map[string]any{}
-	r.space()
+	r.skipSpace()
 	if r.peek() == '}' {
 		r.pos++
 		return o, nil
 	}
 	for {
-		r.space()
+		r.skipSpace()
 		if r.peek() != '"' {
 			return nil, r.fail("a name in quotes is expected")
 		}
-		key, err := r.string()
+		key, err := r.readString()
 		if err != nil {
 			return nil, err
 		}
 		if _, repeated := o[key]; repeated {
 			return nil, r.fail("the name " + Quote(key) + " occurs twice in one object")
 		}
-		r.space()
+		r.skipSpace()
 		if r.peek() != ':' {
 			return nil, r.fail("a colon is expected")
 		}
 		r.pos++
-		r.space()
-		v, err := r.value(depth)
+		r.skipSpace()
+		v, err := r.readValue(depth)
 		if err != nil {
 			return nil, err
 		}
 		o[key] = v
-		r.space()
+		r.skipSpace()
 		switch r.peek() {
 		case ',':
 			r.pos++
@@ -142,25 +142,25 @@ func (r *jsonReader) object(depth int) (any, error) {
 	}
 }
 
-func (r *jsonReader) array(depth int) (any, error) {
+func (r *jsonReader) readArray(depth int) (any, error) {
 	if depth > MaxDepth {
 		return nil, r.fail("too many levels of nesting")
 	}
 	r.pos++ // [
 	list := []any{}
-	r.space()
+	r.skipSpace()
 	if r.peek() == ']' {
 		r.pos++
 		return list, nil
 	}
 	for {
-		r.space()
-		v, err := r.value(depth)
+		r.skipSpace()
+		v, err := r.readValue(depth)
 		if err != nil {
 			return nil, err
 		}
 		list = append(list, v)
-		r.space()
+		r.skipSpace()
 		switch r.peek() {
 		case ',':
 			r.pos++
@@ -173,8 +173,8 @@ func (r *jsonReader) array(depth int) (any, error) {
 	}
 }
 
-// digits skips a run of digits and reports whether there was one.
-func (r *jsonReader) digits() bool {
+// skipDigits skips a run of digits and reports whether there was one.
+func (r *jsonReader) skipDigits() bool {
 	start := r.pos
 	for c := r.peek(); '0' <= c && c <= '9'; c = r.peek() {
 		r.pos++
@@ -182,19 +182,19 @@ func (r *jsonReader) digits() bool {
 	return r.pos > start
 }
 
-func (r *jsonReader) number() (any, error) {
+func (r *jsonReader) readNumber() (any, error) {
 	start := r.pos
 	if r.peek() == '-' {
 		r.pos++
 	}
 	if r.peek() == '0' {
 		r.pos++
-	} else if !r.digits() {
+	} else if !r.skipDigits() {
 		return nil, r.fail("a digit is expected")
 	}
 	if r.peek() == '.' {
 		r.pos++
-		if !r.digits() {
+		if !r.skipDigits() {
 			return nil, r.fail("a digit is expected")
 		}
 	}
@@ -203,14 +203,14 @@ func (r *jsonReader) number() (any, error) {
 		if c := r.peek(); c == '+' || c == '-' {
 			r.pos++
 		}
-		if !r.digits() {
+		if !r.skipDigits() {
 			return nil, r.fail("a digit is expected")
 		}
 	}
 	return json.Number(r.s[start:r.pos]), nil
 }
 
-func (r *jsonReader) string() (string, error) {
+func (r *jsonReader) readString() (string, error) {
 	r.pos++ // "
 	start := r.pos
 	for r.pos < len(r.s) {
@@ -219,7 +219,7 @@ func (r *jsonReader) string() (string, error) {
 			r.pos++
 			return r.s[start : r.pos-1], nil
 		case c == '\\':
-			return r.escaped(start)
+			return r.readEscapedString(start)
 		case c < 0x20:
 			return "", r.fail("a control character must be escaped in a string")
 		}
@@ -228,9 +228,9 @@ func (r *jsonReader) string() (string, error) {
 	return "", r.fail("a string is not closed")
 }
 
-// escaped reads the rest of a string that holds an escape; start is where its
+// readEscapedString reads the rest of a string that holds an escape; start is where its
 // text began.
-func (r *jsonReader) escaped(start int) (string, error) {
+func (r *jsonReader) readEscapedString(start int) (string, error) {
 	b := []byte(r.s[start:r.pos])
 	for r.pos < len(r.s) {
 		switch c := r.s[r.pos]; {
@@ -239,7 +239,7 @@ func (r *jsonReader) escaped(start int) (string, error) {
 			return string(b), nil
 		case c == '\\':
 			r.pos++
-			char, err := r.escape()
+			char, err := r.readEscape()
 			if err != nil {
 				return "", err
 			}
@@ -254,7 +254,7 @@ func (r *jsonReader) escaped(start int) (string, error) {
 	return "", r.fail("a string is not closed")
 }
 
-func (r *jsonReader) escape() (rune, error) {
+func (r *jsonReader) readEscape() (rune, error) {
 	c := r.peek()
 	if at := strings.IndexByte(`"\/bfnrt`, c); at >= 0 && c != 0 {
 		r.pos++
@@ -264,7 +264,7 @@ func (r *jsonReader) escape() (rune, error) {
 		return 0, r.fail("an unknown escape in a string")
 	}
 	r.pos++
-	first, ok := r.hex()
+	first, ok := r.readHex()
 	if !ok {
 		return 0, r.fail(`four hexadecimal digits are expected after \u`)
 	}
@@ -278,7 +278,7 @@ func (r *jsonReader) escape() (rune, error) {
 		return 0, r.fail("an unpaired surrogate in a string")
 	}
 	r.pos += 2
-	second, ok := r.hex()
+	second, ok := r.readHex()
 	char := utf16.DecodeRune(first, second)
 	if !ok || char == utf8.RuneError {
 		return 0, r.fail("an unpaired surrogate in a string")
@@ -286,7 +286,7 @@ func (r *jsonReader) escape() (rune, error) {
 	return char, nil
 }
 
-func (r *jsonReader) hex() (rune, bool) {
+func (r *jsonReader) readHex() (rune, bool) {
 	if len(r.s)-r.pos < 4 {
 		return 0, false
 	}

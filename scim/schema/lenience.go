@@ -11,9 +11,9 @@ type QuirkUse struct {
 	Path string
 }
 
-// LeavesOut reports whether something of the request was passed over: what is at
+// IsOmission reports whether something of the request was passed over: what is at
 // Path.
-func (c QuirkUse) LeavesOut() bool {
+func (c QuirkUse) IsOmission() bool {
 	return c.Quirk == UnknownAttribute || c.Quirk == UnknownMember
 }
 
@@ -29,15 +29,15 @@ const pathLimit = maxURN + 2*maxName + len(":.")
 // ready to use.
 type Quirks []QuirkUse
 
-// Note adds a quirk unless it is there already or there are too many of its
+// Record adds a quirk unless it is there already or there are too many of its
 // kind.
-func (c *Quirks) Note(t Quirk, path string) {
-	entry, alike := QuirkUse{Quirk: t, Path: clip(path, pathLimit)}, 0
-	for _, have := range *c {
-		if have.Quirk == t {
-			alike++
+func (c *Quirks) Record(t Quirk, path string) {
+	entry, count := QuirkUse{Quirk: t, Path: truncate(path, pathLimit)}, 0
+	for _, existing := range *c {
+		if existing.Quirk == t {
+			count++
 		}
-		if have == entry || alike == maxQuirkUses {
+		if existing == entry || count == maxQuirkUses {
 			return
 		}
 	}
@@ -47,7 +47,7 @@ func (c *Quirks) Note(t Quirk, path string) {
 // Add notes what a part of the request used.
 func (c *Quirks) Add(list []QuirkUse) {
 	for _, quirk := range list {
-		c.Note(quirk.Quirk, quirk.Path)
+		c.Record(quirk.Quirk, quirk.Path)
 	}
 }
 
@@ -57,12 +57,12 @@ type Lenience struct {
 	Quirks  Quirks
 }
 
-// Grant reports whether a deviation is tolerated, and notes that it was.
-func (l *Lenience) Grant(t Quirk, path string) bool {
+// Tolerate reports whether a deviation is tolerated, and notes that it was.
+func (l *Lenience) Tolerate(t Quirk, path string) bool {
 	if !l.Dialect.Allows(t) {
 		return false
 	}
-	l.Quirks.Note(t, path)
+	l.Quirks.Record(t, path)
 	return true
 }
 
@@ -71,16 +71,16 @@ func (l *Lenience) Grant(t Quirk, path string) bool {
 func (l *Lenience) Find(rt *ResourceType, name string) (Ref, bool) {
 	ref, needs, ok := rt.find(name)
 	for _, t := range needs {
-		ok = ok && l.Grant(t, name)
+		ok = ok && l.Tolerate(t, name)
 	}
 	return ref, ok
 }
 
-// Key resolves a name that is a key of an object: of a body, of the value of a
+// ResolveKey resolves a name that is a key of an object: of a body, of the value of a
 // PATCH without path, or of the object that stands there under the URN of a
 // schema, in which case within is that schema. path is the key as a path from
 // the root; what of it is in brackets is not looked at.
-func (l *Lenience) Key(rt *ResourceType, within *Schema, key string) (path string, ref Ref, ok bool) {
+func (l *Lenience) ResolveKey(rt *ResourceType, within *Schema, key string) (path string, ref Ref, ok bool) {
 	path = strings.TrimSpace(key)
 	name, _, _ := strings.Cut(path, "[")
 	if within != nil && within != rt.Core && !isURN(name) {
@@ -91,35 +91,35 @@ func (l *Lenience) Key(rt *ResourceType, within *Schema, key string) (path strin
 	if ref.Attr != nil {
 		plain = !strings.ContainsAny(key, ":.[")
 	}
-	return path, ref, ok && (plain || l.Grant(QualifiedKey, key))
+	return path, ref, ok && (plain || l.Tolerate(QualifiedKey, key))
 }
 
-// LeaveOut judges a key that Key does not resolve: a name that no schema has is
+// IgnoreUnknown judges a key that Key does not resolve: a name that no schema has is
 // left out, and noted; one that could mean several attributes is refused.
-func (l *Lenience) LeaveOut(rt *ResourceType, path string) error {
-	if _, _, ambiguous := rt.ambiguous(path); !ambiguous && l.Grant(UnknownAttribute, path) {
+func (l *Lenience) IgnoreUnknown(rt *ResourceType, path string) error {
+	if _, _, ambiguous := rt.findAmbiguity(path); !ambiguous && l.Tolerate(UnknownAttribute, path) {
 		return nil
 	}
-	return Fail(InvalidValue, path, "%s", rt.Unresolved(path))
+	return NewError(InvalidValue, path, "%s", rt.ExplainUnresolved(path))
 }
 
-// Message checks that a protocol message, such as a PATCH, names its schema (RFC
+// CheckMessageSchemas checks that a protocol message, such as a PATCH, names its schema (RFC
 // 7644 §3.1). v is its member schemas.
-func (l *Lenience) Message(v any, urn string) error {
+func (l *Lenience) CheckMessageSchemas(v any, urn string) error {
 	list, ok := v.([]any)
-	if text, isText := v.(string); isText && l.Grant(SingleForList, "schemas") {
+	if text, isText := v.(string); isText && l.Tolerate(SingleForList, "schemas") {
 		list, ok = []any{text}, true
 	}
 	if !ok && v != nil {
-		return Fail(InvalidSyntax, "schemas", "schemas must be a list of URNs")
+		return NewError(InvalidSyntax, "schemas", "schemas must be a list of URNs")
 	}
 	for _, item := range list {
 		if text, _ := item.(string); strings.EqualFold(text, urn) {
 			return nil
 		}
 	}
-	if !l.Grant(MissingSchemas, "schemas") {
-		return Fail(InvalidSyntax, "schemas", `schemas must name the message: ["%s"]`, urn)
+	if !l.Tolerate(MissingSchemas, "schemas") {
+		return NewError(InvalidSyntax, "schemas", `schemas must name the message: ["%s"]`, urn)
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ func (rt *ResourceType) find(name string) (ref Ref, needs []Quirk, ok bool) {
 	if s != nil && rest == "" {
 		return Ref{URN: s.ID}, needs, true
 	}
-	ref, other := rt.named(s, attr)
+	ref, other := rt.resolveName(s, attr)
 	if ref.Attr == nil || other.Attr != nil {
 		return Ref{}, nil, false
 	}
@@ -90,12 +90,12 @@ func cutSub(name string) (attr, sub string) {
 	return name, ""
 }
 
-// named finds the attribute that a name means below the URN of a schema, which is
+// resolveName finds the attribute that a name means below the URN of a schema, which is
 // nil where there was none. Without the URN of an extension the name may be one of
 // an extension too; other is a second one that it could mean then. The enterprise
 // extension goes before an organization's own, so that defining one takes nothing
 // away.
-func (rt *ResourceType) named(s *Schema, name string) (ref, other Ref) {
+func (rt *ResourceType) resolveName(s *Schema, name string) (ref, other Ref) {
 	if s != nil && s != rt.Core {
 		return Ref{URN: s.ID, Attr: s.Attribute(name)}, Ref{}
 	}
@@ -117,20 +117,20 @@ func (rt *ResourceType) named(s *Schema, name string) (ref, other Ref) {
 	return ref, other
 }
 
-// ambiguous returns two of the attributes that a name could mean; ok is false where
+// findAmbiguity returns two of the attributes that a name could mean; ok is false where
 // it means one, or none.
-func (rt *ResourceType) ambiguous(name string) (ref, other Ref, ok bool) {
+func (rt *ResourceType) findAmbiguity(name string) (ref, other Ref, ok bool) {
 	name, _, _ = strings.Cut(name, "[")
 	s, rest, _ := rt.splitURN(strings.TrimSpace(name))
 	attr, _ := cutSub(rest)
-	ref, other = rt.named(s, attr)
+	ref, other = rt.resolveName(s, attr)
 	return ref, other, other.Attr != nil
 }
 
-// Unresolved says why Find does not know a name: no schema has it, or several
+// ExplainUnresolved says why Find does not know a name: no schema has it, or several
 // extensions do.
-func (rt *ResourceType) Unresolved(name string) string {
-	if ref, other, ok := rt.ambiguous(name); ok {
+func (rt *ResourceType) ExplainUnresolved(name string) string {
+	if ref, other, ok := rt.findAmbiguity(name); ok {
 		return Quote(name) + " could be " + ref.String() + " or " + other.String() + "; name it with its URN"
 	}
 	return rt.Name + " has no attribute " + Quote(name)
@@ -158,7 +158,7 @@ func (rt *ResourceType) splitURN(name string) (s *Schema, rest string, exact boo
 		if !ok || s != nil && (exact && !same || same == exact && len(candidate.ID) < len(s.ID)) {
 			return
 		}
-		if ref, _ := rt.named(candidate, leadingName(after)); after == "" || ref.Attr != nil {
+		if ref, _ := rt.resolveName(candidate, leadingName(after)); after == "" || ref.Attr != nil {
 			s, rest, exact = candidate, after, same
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// twoBadges are extensions that share the name of an attribute.
-func twoBadges() *ResourceType {
+// userWithTwoBadges are extensions that share the name of an attribute.
+func userWithTwoBadges() *ResourceType {
 	badge := func(urn string) Extension {
 		return Extension{Schema: &Schema{ID: urn, Attributes: []Attribute{{Name: "number"}, {Name: "department"}}}}
 	}
@@ -16,7 +16,7 @@ func twoBadges() *ResourceType {
 }
 
 func TestFind(t *testing.T) {
-	rt := twoBadges()
+	rt := userWithTwoBadges()
 	for name, want := range map[string]string{
 		"userName": "userName", " USERNAME ": "userName", "name.GivenName": "name.givenName", "externalid": "externalId",
 		UserURN + ":title": "title", strings.ToUpper(UserURN) + ":name.familyName": "name.familyName", UserURN + ".title": "title",
@@ -36,7 +36,7 @@ func TestFind(t *testing.T) {
 			t.Errorf("%s is %s, %t; want %s", name, ref, ok, want)
 		}
 	}
-	for name, why := range map[string]string{
+	for name, wantReason := range map[string]string{
 		"": "has no attribute", "userName.x": "has no attribute", "shoe": "has no attribute", "name.shoe": "has no attribute", "name.": "has no attribute", "urn:y:title": "has no attribute",
 		EnterpriseURN + "s:title": "has no attribute", EnterpriseURN + ":title": "has no attribute",
 		EnterpriseURN + "title": "has no attribute", UserURN + "s": "has no attribute",
@@ -46,7 +46,7 @@ func TestFind(t *testing.T) {
 		if ref, ok := rt.Find(name); ok {
 			t.Errorf("%q is %s", name, ref)
 		}
-		if got := rt.Unresolved(name); !strings.Contains(got, why) {
+		if got := rt.ExplainUnresolved(name); !strings.Contains(got, wantReason) {
 			t.Errorf("%q: %s", name, got)
 		}
 	}
@@ -55,7 +55,7 @@ func TestFind(t *testing.T) {
 // A name that several extensions have is refused, never left out.
 func TestParse_ambiguousName(t *testing.T) {
 	for _, name := range []string{"number", UserURN + ":number", UserURN + "Number", "number[type eq 7]"} {
-		_, _, err := Read(twoBadges(), Object{"userName": "u", name: "7"}, Interop())
+		_, _, err := Read(userWithTwoBadges(), Object{"userName": "u", name: "7"}, Interop())
 		if scimType(err) != InvalidValue || !strings.Contains(err.Error(), "urn:x:badge:1.0:User:Old:number") {
 			t.Errorf("%s: got %v", name, err)
 		}
@@ -67,14 +67,14 @@ func FuzzFind(f *testing.F) {
 	for _, name := range []string{"userName", "urn:x:badge:1.0:User.number", UserURN + ":emails.value", EnterpriseURN, "urn:", "urn:x:badge:10:User:Old", "a.b.c"} {
 		f.Add(name)
 	}
-	rt := twoBadges()
+	rt := userWithTwoBadges()
 	f.Fuzz(func(t *testing.T, name string) {
 		ref, ok := rt.Find(name)
 		if !ok {
 			return
 		}
-		if again, needs, ok := rt.find(ref.String()); !ok || again != ref || needs != nil {
-			t.Errorf("%q is %s, which is %s, %v, %t", name, ref, again, needs, ok)
+		if second, needs, ok := rt.find(ref.String()); !ok || second != ref || needs != nil {
+			t.Errorf("%q is %s, which is %s, %v, %t", name, ref, second, needs, ok)
 		}
 	})
 }

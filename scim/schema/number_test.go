@@ -22,15 +22,15 @@ func TestInteger(t *testing.T) {
 }
 
 // A value is the same one however it is written.
-func TestValueKey_spelling(t *testing.T) {
+func TestValueKey_ignoresNotation(t *testing.T) {
 	for _, c := range []struct {
-		of          Type
+		typ         Type
 		a, b, other any
 	}{
 		{TypeDecimal, json.Number("1.50"), json.Number("15e-1"), json.Number("1.5000000000000000001")},
 		{TypeDateTime, "2026-01-31T12:00:00Z", "2026-01-31T14:00:00.0+0200", "2026-01-31T12:00:00.1Z"},
 	} {
-		a := &Attribute{Type: c.of}
+		a := &Attribute{Type: c.typ}
 		if ValueKey(a, c.a) != ValueKey(a, c.b) || ValueKey(a, c.a) == ValueKey(a, c.other) {
 			t.Errorf("%v, %v and %v", c.a, c.b, c.other)
 		}

@@ -137,9 +137,9 @@ func Members(o Object) []Member {
 	return members
 }
 
-// InUse lists the URNs of the schemas that an Object uses: the core schema and
+// SchemasInUse lists the URNs of the schemas that an Object uses: the core schema and
 // each extension with a value, in the resource type's order (RFC 7643 §3).
-func InUse(rt *ResourceType, o Object) []any {
+func SchemasInUse(rt *ResourceType, o Object) []any {
 	urns := []any{rt.Core.ID}
 	for _, e := range rt.Extensions {
 		if ext, ok := o[e.Schema.ID].(Object); ok && len(ext) > 0 {

@@ -23,13 +23,13 @@ func Parse(rt *ResourceType, body []byte, d Dialect) (Object, []QuirkUse, error)
 func Read(rt *ResourceType, v any, d Dialect) (Object, []QuirkUse, error) {
 	body, ok := v.(Object)
 	if !ok {
-		return nil, nil, Fail(InvalidSyntax, "", "the body must be a JSON object, but is %s", describe(v))
+		return nil, nil, NewError(InvalidSyntax, "", "the body must be a JSON object, but is %s", describeValue(v))
 	}
 	p := parser{rt: rt, Reader: Reader{Lenience: Lenience{Dialect: d}}}
-	if err := p.schemas(body); err != nil {
+	if err := p.checkSchemas(body); err != nil {
 		return nil, p.Quirks, err
 	}
-	o, err := p.resource(body)
+	o, err := p.readResource(body)
 	return o, p.Quirks, err
 }
 
@@ -44,20 +44,20 @@ func sortedKeys(o Object) []string {
 	return keys
 }
 
-// schemas checks the list of URNs that RFC 7644 §3.1 wants in every body. What
+// checkSchemas checks the list of URNs that RFC 7644 §3.1 wants in every body. What
 // the client lists is not kept: the server lists what is in use.
-func (p *parser) schemas(body Object) error {
+func (p *parser) checkSchemas(body Object) error {
 	v, _ := lookup(body, "schemas")
 	if v == nil {
-		if !p.Grant(MissingSchemas, "schemas") {
-			return Fail(InvalidSyntax, "schemas", `schemas is required; for a %s it is ["%s"]`, p.rt.Name, p.rt.Core.ID)
+		if !p.Tolerate(MissingSchemas, "schemas") {
+			return NewError(InvalidSyntax, "schemas", `schemas is required; for a %s it is ["%s"]`, p.rt.Name, p.rt.Core.ID)
 		}
 		return nil
 	}
 	list, ok := v.([]any)
 	if !ok {
-		if _, isText := v.(string); !isText || !p.Grant(SingleForList, "schemas") {
-			return Fail(InvalidSyntax, "schemas", "schemas must be a list of URNs, but is %s", describe(v))
+		if _, isText := v.(string); !isText || !p.Tolerate(SingleForList, "schemas") {
+			return NewError(InvalidSyntax, "schemas", "schemas must be a list of URNs, but is %s", describeValue(v))
 		}
 		list = []any{v}
 	}
@@ -65,25 +65,25 @@ func (p *parser) schemas(body Object) error {
 	for _, item := range list {
 		urn, ok := item.(string)
 		if !ok {
-			return Fail(InvalidSyntax, "schemas", "schemas must be a list of URNs, but holds %s", describe(item))
+			return NewError(InvalidSyntax, "schemas", "schemas must be a list of URNs, but holds %s", describeValue(item))
 		}
 		if strings.EqualFold(urn, p.rt.Core.ID) {
 			core = true
 		} else if p.rt.Extension(urn) == nil {
-			if foreign = p.Grant(ForeignSchemas, urn); !foreign {
-				return Fail(InvalidSyntax, "schemas", "%s has no schema %s", p.rt.Name, Quote(urn))
+			if foreign = p.Tolerate(ForeignSchemas, urn); !foreign {
+				return NewError(InvalidSyntax, "schemas", "%s has no schema %s", p.rt.Name, Quote(urn))
 			}
 		}
 	}
-	if !core && !foreign && !p.Grant(ForeignSchemas, "schemas") {
-		return Fail(InvalidSyntax, "schemas", "schemas must name %s", p.rt.Core.ID)
+	if !core && !foreign && !p.Tolerate(ForeignSchemas, "schemas") {
+		return NewError(InvalidSyntax, "schemas", "schemas must name %s", p.rt.Core.ID)
 	}
 	return nil
 }
 
-func (p *parser) resource(body Object) (Object, error) {
+func (p *parser) readResource(body Object) (Object, error) {
 	o := make(Object, len(body)+1)
-	if err := p.attributes(o, nil, body); err != nil {
+	if err := p.readAttributes(o, nil, body); err != nil {
 		return nil, err
 	}
 	for _, e := range p.rt.Extensions {
@@ -91,27 +91,27 @@ func (p *parser) resource(body Object) (Object, error) {
 			delete(o, e.Schema.ID)
 		}
 	}
-	o["schemas"] = InUse(p.rt, o)
+	o["schemas"] = SchemasInUse(p.rt, o)
 	return o, CheckRequired(p.rt, o)
 }
 
-// attributes reads the keys of a body into o, or those of an object that stands
+// readAttributes reads the keys of a body into o, or those of an object that stands
 // under the URN of a schema. Paths that lead below an attribute are the concern
 // of patch.Read.
-func (p *parser) attributes(o Object, within *Schema, body Object) error {
+func (p *parser) readAttributes(o Object, within *Schema, body Object) error {
 	for _, key := range sortedKeys(body) {
 		if p.putCanonical(o, within, key, body[key]) {
 			continue
 		}
-		path, ref, known := p.Key(p.rt, within, key)
+		path, ref, known := p.ResolveKey(p.rt, within, key)
 		var err error
 		switch {
 		case !known || ref.Sub != nil || strings.Contains(path, "["):
-			err = p.LeaveOut(p.rt, path)
+			err = p.IgnoreUnknown(p.rt, path)
 		case ref.Attr == nil:
 			var inner Object
-			if inner, err = p.Attributes(path, body[key]); err == nil {
-				err = p.attributes(o, p.rt.Schema(ref.URN), inner)
+			if inner, err = p.ReadSchemaObject(path, body[key]); err == nil {
+				err = p.readAttributes(o, p.rt.Schema(ref.URN), inner)
 			}
 		case ref.URN == "" && ref.Attr.Name == "schemas" || ref.Attr.Mutability == ReadOnly || ref.Attr.Mutability == WriteOnly:
 		default:
@@ -124,12 +124,12 @@ func (p *parser) attributes(o Object, within *Schema, body Object) error {
 	return nil
 }
 
-// within returns the object of an extension, made when it is missing.
-func within(o Object, urn string) Object {
-	ext, ok := o[urn].(Object)
+// ensureObject returns the object of an extension, made when it is missing.
+func ensureObject(o Object, key string) Object {
+	ext, ok := o[key].(Object)
 	if !ok {
 		ext = Object{}
-		o[urn] = ext
+		o[key] = ext
 	}
 	return ext
 }
@@ -137,7 +137,7 @@ func within(o Object, urn string) Object {
 // put sets an attribute. Clients may name it in several spellings, if they give it
 // one value.
 func (p *parser) put(o Object, ref Ref, v any) error {
-	value, err := p.Value(ref.Attr, ref.String(), v)
+	value, err := p.ReadValue(ref.Attr, ref.String(), v)
 	if err == nil && ref.Attr.Linked {
 		err = CheckLinks(ref.String(), v)
 	}
@@ -145,10 +145,10 @@ func (p *parser) put(o Object, ref Ref, v any) error {
 		return err
 	}
 	if ref.URN != "" {
-		o = within(o, ref.URN)
+		o = ensureObject(o, ref.URN)
 	}
 	if old, repeated := o[ref.Attr.Name]; repeated && !Equal(old, value) {
-		return Fail(InvalidSyntax, ref.String(), "%s occurs twice, in different spellings and with different values", ref)
+		return NewError(InvalidSyntax, ref.String(), "%s occurs twice, in different spellings and with different values", ref)
 	}
 	o[ref.Attr.Name] = value
 	return nil
@@ -164,19 +164,19 @@ func CheckLinks(path string, raw any) error {
 	for _, item := range items {
 		o, isObject := item.(Object)
 		if _, old := lookup(o, "operation"); old {
-			return Fail(InvalidValue, path, "%s holds an \"operation\", which is SCIM 1.1; use a SCIM 2.0 application, which changes members by PATCH operations", path)
+			return NewError(InvalidValue, path, "%s holds an \"operation\", which is SCIM 1.1; use a SCIM 2.0 application, which changes members by PATCH operations", path)
 		}
-		if id, _ := lookup(o, "value"); isObject && IsNothing(id) && says(o) {
-			return Fail(InvalidValue, path, "every element of %s needs a \"value\": the id of the member", path)
+		if id, _ := lookup(o, "value"); isObject && IsUnassigned(id) && hasAnyValue(o) {
+			return NewError(InvalidValue, path, "every element of %s needs a \"value\": the id of the member", path)
 		}
 	}
 	return nil
 }
 
-// says reports whether an object holds anything.
-func says(o Object) bool {
+// hasAnyValue reports whether an object holds anything.
+func hasAnyValue(o Object) bool {
 	for _, v := range o {
-		if !IsNothing(v) {
+		if !IsUnassigned(v) {
 			return true
 		}
 	}
@@ -187,7 +187,7 @@ func says(o Object) bool {
 // blanks in it. Required attributes of an extension count when the extension is
 // used or itself required.
 func CheckRequired(rt *ResourceType, o Object) error {
-	if err := requireAll("", rt.Core.Attributes, o); err != nil {
+	if err := checkRequiredAttributes("", rt.Core.Attributes, o); err != nil {
 		return err
 	}
 	for _, e := range rt.Extensions {
@@ -195,14 +195,14 @@ func CheckRequired(rt *ResourceType, o Object) error {
 		if !used && !e.Required {
 			continue
 		}
-		if err := requireAll(e.Schema.ID+":", e.Schema.Attributes, ext); err != nil {
+		if err := checkRequiredAttributes(e.Schema.ID+":", e.Schema.Attributes, ext); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func requireAll(prefix string, attributes []Attribute, o Object) error {
+func checkRequiredAttributes(prefix string, attributes []Attribute, o Object) error {
 	for i := range attributes {
 		a := &attributes[i]
 		if !a.Required && a.Type != TypeComplex {
@@ -214,19 +214,19 @@ func requireAll(prefix string, attributes []Attribute, o Object) error {
 			present = false
 		}
 		if a.Required && a.Mutability != ReadOnly && !present {
-			return Fail(InvalidValue, path, "%s is required and must not be empty", path)
+			return NewError(InvalidValue, path, "%s is required and must not be empty", path)
 		}
 		if !present || a.Type != TypeComplex {
 			continue
 		}
-		if err := requireSubs(a, path, v); err != nil {
+		if err := checkRequiredSubAttributes(a, path, v); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func requireSubs(a *Attribute, path string, v any) error {
+func checkRequiredSubAttributes(a *Attribute, path string, v any) error {
 	if !slices.ContainsFunc(a.SubAttributes, func(sub Attribute) bool { return sub.Required }) {
 		return nil
 	}
@@ -236,7 +236,7 @@ func requireSubs(a *Attribute, path string, v any) error {
 	}
 	for i, element := range elements {
 		o, _ := element.(Object)
-		if err := requireAll(elementPath(path, i, len(elements))+".", a.SubAttributes, o); err != nil {
+		if err := checkRequiredAttributes(elementPath(path, i, len(elements))+".", a.SubAttributes, o); err != nil {
 			return err
 		}
 	}

@@ -20,8 +20,8 @@ func scimType(err error) string {
 	return ""
 }
 
-// names lists quirks as name:path.
-func names(list []QuirkUse) string {
+// formatQuirks lists quirks as name:path.
+func formatQuirks(list []QuirkUse) string {
 	parts := make([]string, len(list))
 	for i, c := range list {
 		parts[i] = c.Name() + ":" + c.Path
@@ -73,14 +73,14 @@ func TestParse(t *testing.T) {
 			if string(stored) != test.want {
 				t.Errorf("got  %s\nwant %s", stored, test.want)
 			}
-			if got := names(quirks); got != test.quirks {
+			if got := formatQuirks(quirks); got != test.quirks {
 				t.Errorf("quirks %q, want %q", got, test.quirks)
 			}
-			again, err := Decode(rt, stored)
+			decoded, err := Decode(rt, stored)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := string(Encode(rt, again)); got != test.want {
+			if got := string(Encode(rt, decoded)); got != test.want {
 				t.Errorf("after decoding %s", got)
 			}
 		})
@@ -159,7 +159,7 @@ func TestParse_entra(t *testing.T) {
 	if got := String(o, EnterpriseURN+":department"); got != "Sales" {
 		t.Errorf("department %q", got)
 	}
-	if !strings.Contains(names(quirks), "rootExtensionName:department") {
+	if !strings.Contains(formatQuirks(quirks), "rootExtensionName:department") {
 		t.Errorf("quirks %v", quirks)
 	}
 }

@@ -10,9 +10,9 @@ import (
 func TestPick(t *testing.T) {
 	badge := &Schema{ID: "URN:example:Badge", Name: "Badge", Attributes: []Attribute{{Name: "displayName"}, {Name: "title"}}}
 	rt := User().With(Extension{Schema: badge})
-	dice := rand.New(rand.NewPCG(1, 1))
+	rng := rand.New(rand.NewPCG(1, 1))
 	texts := []string{`x`, `"title":"y"`, `a:":{`, `\`, `"]`, `","urn:example:`, "é\n", `{"displayName":`, `:`, `URN:":{"title":"`, "displayName", `{`, `,"userName":"`}
-	text := func() string { return texts[dice.IntN(len(texts))] + texts[dice.IntN(len(texts))] }
+	text := func() string { return texts[rng.IntN(len(texts))] + texts[rng.IntN(len(texts))] }
 	names := []string{"externalId", "userName", "name", "displayName", "title", "active", "emails", EnterpriseURN, badge.ID}
 	for range 5000 {
 		o := Object{"userName": text()}
@@ -22,7 +22,7 @@ func TestPick(t *testing.T) {
 			EnterpriseURN: Object{"department": text(), "manager": Object{"displayName": text()}},
 			badge.ID:      Object{"displayName": text(), "title": text()},
 		} {
-			if dice.IntN(2) == 0 {
+			if rng.IntN(2) == 0 {
 				o[name] = v
 			}
 		}
@@ -38,7 +38,7 @@ func TestPick(t *testing.T) {
 		}
 		for _, name := range []string{"externalId", "userName", "displayName", "title", "userType"} {
 			wanted, has := want[name].(string)
-			if text, ok := Text(string(stored), name); text != wanted || ok != has {
+			if text, ok := PickString(string(stored), name); text != wanted || ok != has {
 				t.Fatalf("%s: %s is %q (%t)", stored, name, text, ok)
 			}
 		}

@@ -18,7 +18,7 @@ func CheckPrimary(path string, list []any) error {
 		}
 	}
 	if count > 1 {
-		return Fail(InvalidValue, path, "%s has %d primary values; at most one may be primary", path, count)
+		return NewError(InvalidValue, path, "%s has %d primary values; at most one may be primary", path, count)
 	}
 	return nil
 }
@@ -47,9 +47,9 @@ func ValueKey(a *Attribute, element any) string {
 		return scalarKey(a, element)
 	}
 	value := a.Sub("value")
-	if a.whole || value == nil || o["value"] == nil {
+	if a.compareAll || value == nil || o["value"] == nil {
 		var w writer
-		w.object(a.SubAttributes, o)
+		w.writeObject(a.SubAttributes, o)
 		return string(w.out)
 	}
 	key := scalarKey(value, o["value"])
@@ -69,9 +69,9 @@ func scalarKey(a *Attribute, v any) string {
 		if a.CaseExact {
 			return v
 		}
-		return foldNarrow(v)
+		return foldForDuplicates(v)
 	case json.Number:
-		digits, exponent := decimal(v)
+		digits, exponent := splitDecimal(v)
 		return digits + "e" + strconv.Itoa(exponent)
 	case bool:
 		return strconv.FormatBool(v)
@@ -93,12 +93,12 @@ func Dedupe(a *Attribute, list []any) ([]any, bool) {
 		return list, false
 	}
 	kept := make([]any, 0, len(list))
-	at := make(map[string]int, len(list))
+	indexByKey := make(map[string]int, len(list))
 	for _, element := range list {
 		key := ValueKey(a, element)
-		i, repeated := at[key]
+		i, repeated := indexByKey[key]
 		if !repeated {
-			at[key] = len(kept)
+			indexByKey[key] = len(kept)
 			kept = append(kept, element)
 			continue
 		}
@@ -113,8 +113,8 @@ func Dedupe(a *Attribute, list []any) ([]any, bool) {
 
 func (r *Reader) dedupe(a *Attribute, path string, list []any) ([]any, error) {
 	kept, dropped := Dedupe(a, list)
-	if dropped && !r.Grant(DuplicateValue, path) {
-		return nil, Fail(InvalidValue, path, "%s holds a value twice", path)
+	if dropped && !r.Tolerate(DuplicateValue, path) {
+		return nil, NewError(InvalidValue, path, "%s holds a value twice", path)
 	}
 	return kept, nil
 }
@@ -136,14 +136,14 @@ func Preferred(list []any) any {
 // KeepLabels returns a list of one value that came without labels, in place of
 // another list, the labels of the value that stood for that. A display that only
 // repeated the old value is none.
-func KeepLabels(a *Attribute, old, lone []any) []any {
+func KeepLabels(a *Attribute, old, bare []any) []any {
 	before, _ := Preferred(old).(Object)
-	if len(lone) != 1 || !a.isLabelled() {
-		return lone
+	if len(bare) != 1 || !a.canHaveLabels() {
+		return bare
 	}
-	after, ok := lone[0].(Object)
+	after, ok := bare[0].(Object)
 	if !ok {
-		return lone
+		return bare
 	}
 	after = maps.Clone(after)
 	repeats := strings.EqualFold(String(before, "display"), String(before, "value"))
@@ -162,7 +162,7 @@ func (r Ref) KeepLabels(before, after Object) {
 		return
 	}
 	old, _ := r.value(before).([]any)
-	if lone, ok := r.value(after).([]any); ok {
-		r.set(after, KeepLabels(r.Attr, old, lone))
+	if bare, ok := r.value(after).([]any); ok {
+		r.set(after, KeepLabels(r.Attr, old, bare))
 	}
 }

@@ -29,9 +29,9 @@ type selection struct {
 // When both are given, attributes wins.
 func NewProjection(rt *ResourceType, attributes, excluded []string) Projection {
 	if names := splitNames(attributes); len(names) > 0 {
-		return Projection{rt: rt, only: true, named: selections(rt, names)}
+		return Projection{rt: rt, only: true, named: resolveSelections(rt, names)}
 	}
-	return Projection{rt: rt, named: selections(rt, splitNames(excluded))}
+	return Projection{rt: rt, named: resolveSelections(rt, splitNames(excluded))}
 }
 
 // splitNames cuts at commas that are not within brackets, and drops what is
@@ -64,7 +64,7 @@ func splitNames(list []string) []string {
 	return names
 }
 
-func selections(rt *ResourceType, names []string) []selection {
+func resolveSelections(rt *ResourceType, names []string) []selection {
 	var out []selection
 	for _, name := range names {
 		ref, ok := rt.Find(name)
@@ -87,16 +87,16 @@ func selections(rt *ResourceType, names []string) []selection {
 // as a whole swallows them.
 func addSelection(list []selection, s selection) []selection {
 	for i := range list {
-		have := &list[i]
-		if have.urn != s.urn || have.attr != s.attr {
+		existing := &list[i]
+		if existing.urn != s.urn || existing.attr != s.attr {
 			continue
 		}
-		if have.subs == nil || s.subs == nil {
-			have.subs = nil
+		if existing.subs == nil || s.subs == nil {
+			existing.subs = nil
 		} else {
 			for _, sub := range s.subs {
-				if !slices.Contains(have.subs, sub) {
-					have.subs = append(have.subs, sub)
+				if !slices.Contains(existing.subs, sub) {
+					existing.subs = append(existing.subs, sub)
 				}
 			}
 		}
@@ -111,15 +111,15 @@ func (p Projection) IsAll() bool {
 	return !p.only && len(p.named) == 0 && (p.rt == nil || !p.rt.onRequest)
 }
 
-// Wants reports whether any part of a common or core attribute, such as members,
+// Includes reports whether any part of a common or core attribute, such as members,
 // groups or meta, is shown; when not it need not be loaded.
-func (p Projection) Wants(name string) bool {
+func (p Projection) Includes(name string) bool {
 	for _, s := range p.named {
 		if s.urn == "" && strings.EqualFold(s.attr, name) {
 			return p.only || s.subs != nil
 		}
 	}
-	if p.whole(p.rt.Core.ID) && p.rt.Core.Attribute(name) != nil {
+	if p.namesSchema(p.rt.Core.ID) && p.rt.Core.Attribute(name) != nil {
 		return p.only
 	}
 	if !p.only {
@@ -139,42 +139,42 @@ func (p Projection) Apply(o Object) Object {
 	for key, v := range o {
 		if ext, ok := v.(Object); ok {
 			if s := p.rt.Extension(key); s != nil {
-				if shown := p.extension(s, ext); len(shown) > 0 {
-					out[key] = shown
+				if projected := p.projectExtension(s, ext); len(projected) > 0 {
+					out[key] = projected
 				}
 				continue
 			}
 		}
 		if a := p.rt.Attribute(key); a != nil {
-			if shown := p.attribute("", a, v, p.whole(p.rt.Core.ID) && p.rt.Core.Attribute(key) != nil); shown != nil {
-				out[key] = shown
+			if projected := p.projectAttribute("", a, v, p.namesSchema(p.rt.Core.ID) && p.rt.Core.Attribute(key) != nil); projected != nil {
+				out[key] = projected
 			}
 		}
 	}
 	return out
 }
 
-// whole reports whether a schema was named as such.
-func (p Projection) whole(urn string) bool {
+// namesSchema reports whether a schema was named as such.
+func (p Projection) namesSchema(urn string) bool {
 	return slices.ContainsFunc(p.named, func(s selection) bool { return s.urn == urn && s.attr == "" })
 }
 
-func (p Projection) extension(s *Schema, ext Object) Object {
-	whole := p.whole(s.ID)
+func (p Projection) projectExtension(s *Schema, ext Object) Object {
+	whole := p.namesSchema(s.ID)
 	out := make(Object, len(ext))
 	for key, v := range ext {
 		if a := s.Attribute(key); a != nil {
-			if shown := p.attribute(s.ID, a, v, whole); shown != nil {
-				out[key] = shown
+			if projected := p.projectAttribute(s.ID, a, v, whole); projected != nil {
+				out[key] = projected
 			}
 		}
 	}
 	return out
 }
 
-// attribute returns what is shown of a value, nil for nothing. whole says that its
+// projectAttribute returns what is shown of a value, nil for nothing. whole says that its
 // schema was named as such.
-func (p Projection) attribute(urn string, a *Attribute, v any, whole bool) any {
+func (p Projection) projectAttribute(urn string, a *Attribute, v any, whole bool) any {
 	switch a.Returned {
 	case ReturnedNever:
 		return nil
@@ -199,17 +199,17 @@ func (p Projection) attribute(urn string, a *Attribute, v any, whole bool) any {
 	case subs == nil:
 		return nil
 	}
-	return cut(v, subs, p.only)
+	return filterSubAttributes(v, subs, p.only)
 }
 
-// cut keeps (or drops) the named sub-attributes of a complex value.
-func cut(v any, subs []string, keep bool) any {
+// filterSubAttributes keeps (or drops) the named sub-attributes of a complex value.
+func filterSubAttributes(v any, subs []string, keep bool) any {
 	switch v := v.(type) {
 	case []any:
 		list := make([]any, 0, len(v))
 		for _, element := range v {
-			if shown := cut(element, subs, keep); shown != nil {
-				list = append(list, shown)
+			if filtered := filterSubAttributes(element, subs, keep); filtered != nil {
+				list = append(list, filtered)
 			}
 		}
 		if len(list) == 0 {

@@ -16,56 +16,56 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// byService are granted by the service, by what the directory holds; the conversations test what they do.
-var byService = []schema.Quirk{schema.RestoreInactive, schema.KeepExternalID, schema.UnknownMember}
+// serviceQuirks are granted by the service, by what the directory holds; the conversations test what they do.
+var serviceQuirks = []schema.Quirk{schema.RestoreInactive, schema.KeepExternalID, schema.UnknownMember}
 
 // Every row says all that a row has to say, and its conversations use it.
-func TestQuirks_rows(t *testing.T) {
+func TestQuirkTable_isComplete(t *testing.T) {
 	conversations, err := scimtest.Conversations()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i, row := range schema.QuirkTable() {
 		quirk := schema.Quirk(i)
-		if named, ok := schema.QuirkNamed(row.Name); !ok || named != quirk {
+		if named, ok := schema.ParseQuirk(row.Name); !ok || named != quirk {
 			t.Errorf("%d: the name %q is not its own", i, row.Name)
 		}
-		if row.Tolerated == "" || row.Needs == "" || row.Shown == "" || len(row.Fixtures) == 0 {
+		if row.Description == "" || row.NeededBy == "" || row.Source == "" || len(row.Fixtures) == 0 {
 			t.Errorf("%s: the row has gaps", row.Name)
 		}
 		for _, id := range row.Fixtures {
 			at := slices.IndexFunc(conversations, func(c scimtest.Conversation) bool { return c.ID == id })
 			if at < 0 {
 				t.Errorf("%s: there is no conversation %s", row.Name, id)
-			} else if !slices.Contains(byService, quirk) && !usedBy(conversations[at])[quirk] {
+			} else if !slices.Contains(serviceQuirks, quirk) && !quirksUsedBy(conversations[at])[quirk] {
 				t.Errorf("%s: the conversation %s does not use it", row.Name, id)
 			}
 		}
 	}
-	if _, ok := schema.QuirkNamed("nothing"); ok {
+	if _, ok := schema.ParseQuirk("nothing"); ok {
 		t.Error("there is a quirk of no name")
 	}
 }
 
-// usedBy collects what the texts of a conversation make use of, as far as it can be told without a directory.
-func usedBy(c scimtest.Conversation) map[schema.Quirk]bool {
+// quirksUsedBy collects what the texts of a conversation make use of, as far as it can be told without a directory.
+func quirksUsedBy(c scimtest.Conversation) map[schema.Quirk]bool {
 	seeds := scimtest.ReadSeeds([]scimtest.Conversation{c})
-	var asked []ask
+	var inputs []clientInput
 	for _, body := range seeds.Users {
-		asked = append(asked, ask{post, body})
+		inputs = append(inputs, clientInput{postUser, body})
 	}
 	for _, body := range seeds.Groups {
-		asked = append(asked, ask{postGroup, body})
+		inputs = append(inputs, clientInput{postGroup, body})
 	}
 	for _, text := range seeds.Filters {
-		asked = append(asked, ask{find, text})
+		inputs = append(inputs, clientInput{parseFilter, text})
 	}
 	for _, body := range seeds.Patches {
-		asked = append(asked, ask{patchUser, body}, ask{patchGroup, body})
+		inputs = append(inputs, clientInput{patchUser, body}, clientInput{patchGroup, body})
 	}
 	used := map[schema.Quirk]bool{}
-	for _, a := range asked {
-		_, quirks, _ := a.of(a.text, schema.Interop()) // some are there to be refused
+	for _, a := range inputs {
+		_, quirks, _ := a.parse(a.text, schema.Interop()) // some are there to be refused
 		for _, quirk := range quirks {
 			used[quirk.Quirk] = true
 		}
@@ -73,21 +73,21 @@ func usedBy(c scimtest.Conversation) map[schema.Quirk]bool {
 	return used
 }
 
-// ask is a text that a client sends, and what reads it: what was understood, and what was tolerated.
-type ask struct {
-	of   func(text string, d schema.Dialect) (string, []schema.QuirkUse, error)
-	text string
+// clientInput is a text that a client sends, and what reads it: what was understood, and what was tolerated.
+type clientInput struct {
+	parse func(text string, d schema.Dialect) (string, []schema.QuirkUse, error)
+	text  string
 }
 
-func post(body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
-	return posted(schema.User(), body, d)
+func postUser(body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
+	return postResource(schema.User(), body, d)
 }
 
 func postGroup(body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
-	return posted(schema.Group(), body, d)
+	return postResource(schema.Group(), body, d)
 }
 
-func posted(rt *schema.ResourceType, body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
+func postResource(rt *schema.ResourceType, body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
 	v, err := schema.DecodeJSON([]byte(body))
 	if err != nil {
 		return "", nil, err
@@ -96,30 +96,30 @@ func posted(rt *schema.ResourceType, body string, d schema.Dialect) (string, []s
 	return string(schema.Marshal(rt, o)), list, err
 }
 
-func find(text string, d schema.Dialect) (string, []schema.QuirkUse, error) {
+func parseFilter(text string, d schema.Dialect) (string, []schema.QuirkUse, error) {
 	n, list, err := filter.Parse(schema.User(), text, d)
 	return fmt.Sprint(n), list, err
 }
 
 func patchUser(body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
-	return patched(schema.User(), body, schema.Object{"userName": "u", "title": "T", "emails": []any{
+	return patchResource(schema.User(), body, schema.Object{"userName": "u", "title": "T", "emails": []any{
 		schema.Object{"value": "a", "type": "first"}, schema.Object{"value": "b", "type": "second"}}}, d)
 }
 
 func patchGroup(body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
-	return patched(schema.Group(), body, schema.Object{"displayName": "g"}, d)
+	return patchResource(schema.Group(), body, schema.Object{"displayName": "g"}, d)
 }
 
 // patchBadge is patchUser where users have a schema of the organization's own, too.
 func patchBadge(body string, d schema.Dialect) (string, []schema.QuirkUse, error) {
-	own, err := schema.ParseExtension([]byte(badge))
+	custom, err := schema.ParseExtension([]byte(badge))
 	if err != nil {
 		return "", nil, err
 	}
-	return patched(schema.User().With(schema.Extension{Schema: own}), body, schema.Object{"userName": "u"}, d)
+	return patchResource(schema.User().With(schema.Extension{Schema: custom}), body, schema.Object{"userName": "u"}, d)
 }
 
-func patched(rt *schema.ResourceType, body string, current schema.Object, d schema.Dialect) (string, []schema.QuirkUse, error) {
+func patchResource(rt *schema.ResourceType, body string, current schema.Object, d schema.Dialect) (string, []schema.QuirkUse, error) {
 	change, err := patch.Compile(rt, []byte(body), current, d)
 	if err != nil {
 		return "", nil, err
@@ -129,49 +129,49 @@ func patched(rt *schema.ResourceType, body string, current schema.Object, d sche
 
 // Granting a quirk is what makes the difference: with it alone more is understood than with all the others, and it is
 // noted.
-func TestQuirks_grant(t *testing.T) {
+func TestQuirks_eachHasAnEffect(t *testing.T) {
 	const (
 		userHead  = `{"schemas":["` + schema.UserURN + `"],"userName":"u"`
 		patchHead = `{"schemas":["` + patch.URN + `"],"Operations":[`
 	)
-	examples := map[schema.Quirk][]ask{
-		schema.MissingSchemas:          {{post, `{"userName":"u"}`}, {patchUser, `{"Operations":[{"op":"remove","path":"title"}]}`}, {patchUser, `{"schemas":["x"],"Operations":[{"op":"remove","path":"title"}]}`}},
-		schema.ForeignSchemas:          {{post, `{"schemas":["urn:scim:schemas:core:2.0"],"userName":"u"}`}},
-		schema.TextForBoolean:          {{post, userHead + `,"active":"False"}`}, {find, `active eq "True"`}},
-		schema.NumberForText:           {{post, userHead + `,"title":7}`}},
-		schema.SingleForList:           {{post, userHead + `,"emails":{"value":"x"}}`}, {patchUser, `{"schemas":["` + patch.URN + `"],"Operations":{"op":"remove","path":"title"}}`}},
-		schema.ListForSingle:           {{post, userHead + `,"title":["x"]}`}},
-		schema.ObjectForText:           {{post, userHead + `,"title":{"value":"x"}}`}},
-		schema.TextForObject:           {{post, userHead + `,"emails":["x"]}`}},
-		schema.JSONText:                {{post, userHead + `,"name":"{\"givenName\":\"x\"}"}`}},
-		schema.RootExtensionName:       {{post, userHead + `,"department":"x"}`}, {patchUser, patchHead + `{"op":"add","value":{"department":"x"}}]}`}},
-		schema.UnquotedLiteral:         {{find, `userName eq J`}, {find, `title eq 7`}, {patchUser, patchHead + `{"op":"remove","path":"emails[type eq work]"}]}`}},
-		schema.SubAttributeAfterFilter: {{find, `emails[type eq "work"].value eq "x"`}},
+	examples := map[schema.Quirk][]clientInput{
+		schema.MissingSchemas:          {{postUser, `{"userName":"u"}`}, {patchUser, `{"Operations":[{"op":"remove","path":"title"}]}`}, {patchUser, `{"schemas":["x"],"Operations":[{"op":"remove","path":"title"}]}`}},
+		schema.ForeignSchemas:          {{postUser, `{"schemas":["urn:scim:schemas:core:2.0"],"userName":"u"}`}},
+		schema.TextForBoolean:          {{postUser, userHead + `,"active":"False"}`}, {parseFilter, `active eq "True"`}},
+		schema.NumberForText:           {{postUser, userHead + `,"title":7}`}},
+		schema.SingleForList:           {{postUser, userHead + `,"emails":{"value":"x"}}`}, {patchUser, `{"schemas":["` + patch.URN + `"],"Operations":{"op":"remove","path":"title"}}`}},
+		schema.ListForSingle:           {{postUser, userHead + `,"title":["x"]}`}},
+		schema.ObjectForText:           {{postUser, userHead + `,"title":{"value":"x"}}`}},
+		schema.TextForObject:           {{postUser, userHead + `,"emails":["x"]}`}},
+		schema.JSONText:                {{postUser, userHead + `,"name":"{\"givenName\":\"x\"}"}`}},
+		schema.RootExtensionName:       {{postUser, userHead + `,"department":"x"}`}, {patchUser, patchHead + `{"op":"add","value":{"department":"x"}}]}`}},
+		schema.UnquotedLiteral:         {{parseFilter, `userName eq J`}, {parseFilter, `title eq 7`}, {patchUser, patchHead + `{"op":"remove","path":"emails[type eq work]"}]}`}},
+		schema.SubAttributeAfterFilter: {{parseFilter, `emails[type eq "work"].value eq "x"`}},
 		schema.OperationCase:           {{patchUser, patchHead + `{"op":"Remove","path":"title"}]}`}, {patchUser, `{"schemas":["` + patch.URN + `"],"operations":[{"op":"remove","path":"title"}]}`}},
 		schema.ExtraMember:             {{patchUser, `{"schemas":["` + patch.URN + `"],"id":"x","Operations":[{"op":"remove","path":"title"}]}`}},
 		schema.QualifiedKey: {{patchUser, patchHead + `{"op":"replace","value":{"name.givenName":"x"}}]}`},
-			{post, userHead + `,"name.givenName":"x"}`}, {post, userHead + `,"` + schema.UserURN + `":{"title":"x"}}`}},
+			{postUser, userHead + `,"name.givenName":"x"}`}, {postUser, userHead + `,"` + schema.UserURN + `":{"title":"x"}}`}},
 		schema.UpsertOnAdd:       {{patchUser, patchHead + `{"op":"add","path":"ims[type eq \"x\"].value","value":"y"}]}`}},
 		schema.UpsertOnReplace:   {{patchUser, patchHead + `{"op":"replace","path":"ims[type eq \"x\"].value","value":"y"}]}`}},
 		schema.RemoveByValue:     {{patchUser, patchHead + `{"op":"remove","path":"emails","value":[{"value":"a"}]}]}`}, {patchGroup, patchHead + `{"op":"remove","path":"members","value":[{"value":"a"}]}]}`}},
-		schema.UnknownAttribute:  {{post, userHead + `,"colour":"red"}`}, {post, userHead + `,"emails":[{"value":"x","colour":"red"}]}`}, {patchUser, patchHead + `{"op":"add","value":{"colour":"red"}}]}`}},
-		schema.LooseURN:          {{find, schema.UserURN + `.title eq "x"`}, {patchUser, patchHead + `{"op":"add","path":"` + schema.EnterpriseURN + `.department","value":"x"}]}`}},
-		schema.TypographicQuotes: {{find, `userName eq “J”`}, {find, `userName eq ‘J’`}, {find, `userName eq « J »`}},
-		schema.LabelsOnly:        {{post, userHead + `,"emails":[{"type":"work"}]}`}, {patchUser, patchHead + `{"op":"replace","path":"emails","value":[{"type":"work"}]}]}`}},
+		schema.UnknownAttribute:  {{postUser, userHead + `,"colour":"red"}`}, {postUser, userHead + `,"emails":[{"value":"x","colour":"red"}]}`}, {patchUser, patchHead + `{"op":"add","value":{"colour":"red"}}]}`}},
+		schema.LooseURN:          {{parseFilter, schema.UserURN + `.title eq "x"`}, {patchUser, patchHead + `{"op":"add","path":"` + schema.EnterpriseURN + `.department","value":"x"}]}`}},
+		schema.TypographicQuotes: {{parseFilter, `userName eq “J”`}, {parseFilter, `userName eq ‘J’`}, {parseFilter, `userName eq « J »`}},
+		schema.LabelsOnly:        {{postUser, userHead + `,"emails":[{"type":"work"}]}`}, {patchUser, patchHead + `{"op":"replace","path":"emails","value":[{"type":"work"}]}]}`}},
 		schema.LooseTime:         {{patchBadge, patchHead + `{"op":"add","path":"urn:example:scim:Badge:since","value":"2026-01-31"}]}`}},
-		schema.DuplicateValue:    {{post, userHead + `,"emails":[{"value":"x"},{"value":"X"}]}`}},
+		schema.DuplicateValue:    {{postUser, userHead + `,"emails":[{"value":"x"},{"value":"X"}]}`}},
 	}
 	for i, row := range schema.QuirkTable() {
 		quirk := schema.Quirk(i)
-		if len(examples[quirk]) == 0 && !slices.Contains(byService, quirk) {
+		if len(examples[quirk]) == 0 && !slices.Contains(serviceQuirks, quirk) {
 			t.Errorf("%s: there is no example", row.Name)
 		}
 		for _, example := range examples[quirk] {
-			alone, quirks, err := example.of(example.text, schema.Dialect{}.With(quirk))
+			alone, quirks, err := example.parse(example.text, schema.Dialect{}.With(quirk))
 			if err != nil || len(quirks) != 1 || quirks[0].Quirk != quirk || quirks[0].Path == "" {
 				t.Errorf("%s alone: %s: %v, %v", row.Name, example.text, quirks, err)
 			}
-			others, quirks, err := example.of(example.text, schema.Interop().Without(quirk))
+			others, quirks, err := example.parse(example.text, schema.Interop().Without(quirk))
 			if err == nil && others == alone {
 				t.Errorf("%s makes no difference to %s", row.Name, example.text)
 			}
@@ -184,8 +184,8 @@ func TestQuirks_grant(t *testing.T) {
 
 // Every row of the table is asked for by the code, and the code asks for nothing but rows: no identity provider has its own
 // branch.
-func TestQuirks_used(t *testing.T) {
-	constants := constantsOf(t, "quirk.go")
+func TestQuirks_areUsedByCode(t *testing.T) {
+	constants := exportedConstants(t, "quirk.go")
 	if len(constants) != len(schema.QuirkTable()) {
 		t.Fatalf("%d constants, %d rows", len(constants), len(schema.QuirkTable()))
 	}
@@ -194,7 +194,7 @@ func TestQuirks_used(t *testing.T) {
 			t.Errorf("%s is called %s in the table", constants[i], row.Name)
 		}
 	}
-	asked := map[string]bool{}
+	used := map[string]bool{}
 	for _, dir := range []string{".", "../filter", "../patch", ".."} {
 		files, err := filepath.Glob(dir + "/*.go")
 		if err != nil {
@@ -204,8 +204,8 @@ func TestQuirks_used(t *testing.T) {
 			if strings.HasSuffix(name, "_test.go") || name == "quirk.go" {
 				continue
 			}
-			for _, word := range identifiers(t, name) {
-				asked[word] = true
+			for _, word := range listIdentifiers(t, name) {
+				used[word] = true
 				for _, provider := range []string{"entra", "okta", "onelogin", "jumpcloud", "keycloak", "authentik", "azure"} {
 					if strings.Contains(strings.ToLower(word), provider) && !slices.Contains([]string{"ProfileEntra"}, word) {
 						t.Errorf("%s: %s looks like a case for one identity provider; make it a quirk", name, word)
@@ -215,14 +215,14 @@ func TestQuirks_used(t *testing.T) {
 		}
 	}
 	for _, name := range constants {
-		if !asked[name] {
+		if !used[name] {
 			t.Errorf("no code asks for %s", name)
 		}
 	}
 }
 
-// constantsOf lists the exported constants of the first constant declaration of a file.
-func constantsOf(t *testing.T, name string) []string {
+// exportedConstants lists the exported constants of the first constant declaration of a file.
+func exportedConstants(t *testing.T, name string) []string {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
 	if err != nil {
@@ -246,20 +246,20 @@ func constantsOf(t *testing.T, name string) []string {
 	return names
 }
 
-func identifiers(t *testing.T, name string) []string {
+func listIdentifiers(t *testing.T, name string) []string {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var words []string
+	var names []string
 	ast.Inspect(file, func(n ast.Node) bool {
 		if ident, ok := n.(*ast.Ident); ok {
-			words = append(words, ident.Name)
+			names = append(names, ident.Name)
 		}
 		return true
 	})
-	return words
+	return names
 }
 
 func TestDialects(t *testing.T) {
@@ -279,14 +279,14 @@ func TestDialects(t *testing.T) {
 }
 
 // What is granted is noted once for each place.
-func TestQuirks(t *testing.T) {
+func TestQuirks_recordedOncePerPath(t *testing.T) {
 	var l schema.Lenience
-	if l.Grant(schema.JSONText, "x") || len(l.Quirks) != 0 {
+	if l.Tolerate(schema.JSONText, "x") || len(l.Quirks) != 0 {
 		t.Error("the zero dialect grants something")
 	}
 	l.Dialect = schema.Interop()
 	for range 2 {
-		if !l.Grant(schema.JSONText, "x") {
+		if !l.Tolerate(schema.JSONText, "x") {
 			t.Error("not granted")
 		}
 	}

@@ -19,43 +19,43 @@ type Reader struct {
 	// Partial keeps a nil entry for every sub-attribute that the client cleared
 	// (null or ""), so that a PATCH can tell "clear" from "leave".
 	Partial bool
-	// LeftOut tells that a value had something to say under a name that no schema
+	// SawUnknown tells that a value had something to say under a name that no schema
 	// has. It stays until the caller takes it back.
-	LeftOut bool
-	// naming reads what Named is for.
-	naming bool
+	SawUnknown bool
+	// selector reads what Named is for.
+	selector bool
 }
 
-// Named reads what names a value that is there, such as the one that a PATCH takes
+// ReadSelector reads what names a value that is there, such as the one that a PATCH takes
 // away: labels are enough for that. Refused is what would find no value, because
 // no schema has it or the server sets it.
-func (r *Reader) Named(a *Attribute, path string, v any) (any, error) {
-	named := Reader{Lenience: r.Lenience, naming: true}
-	value, err := named.Value(a, path, v)
-	r.Lenience = named.Lenience
+func (r *Reader) ReadSelector(a *Attribute, path string, v any) (any, error) {
+	reader := Reader{Lenience: r.Lenience, selector: true}
+	value, err := reader.ReadValue(a, path, v)
+	r.Lenience = reader.Lenience
 	return value, err
 }
 
-// unknown refuses a sub-attribute that no schema has, unless it is to be ignored. It
+// handleUnknown refuses a sub-attribute that no schema has, unless it is to be ignored. It
 // is named once for a whole list.
-func (r *Reader) unknown(path, key string, v any) error {
+func (r *Reader) handleUnknown(path, key string, v any) error {
 	path, _, _ = strings.Cut(path, "[")
 	path += "." + key
-	r.LeftOut = r.LeftOut || !IsNothing(v)
-	if r.Grant(UnknownAttribute, path) {
+	r.SawUnknown = r.SawUnknown || !IsUnassigned(v)
+	if r.Tolerate(UnknownAttribute, path) {
 		return nil
 	}
-	return Fail(InvalidValue, path, "no schema has an attribute %s", Quote(path))
+	return NewError(InvalidValue, path, "no schema has an attribute %s", Quote(path))
 }
 
-// Value reads the value of an attribute: a list for a multi-valued one. It
+// ReadValue reads the value of an attribute: a list for a multi-valued one. It
 // gives nil for null, [], "" and complex values without content, which all mean
 // "no value". Errors are invalidValue and name path.
-func (r *Reader) Value(a *Attribute, path string, v any) (any, error) {
+func (r *Reader) ReadValue(a *Attribute, path string, v any) (any, error) {
 	if !a.MultiValued {
-		return r.Element(a, path, v)
+		return r.ReadElement(a, path, v)
 	}
-	list, err := r.list(a, path, v)
+	list, err := r.readList(a, path, v)
 	if err != nil || len(list) == 0 {
 		return nil, err
 	}
@@ -64,13 +64,13 @@ func (r *Reader) Value(a *Attribute, path string, v any) (any, error) {
 		limit = MaxLinks
 	}
 	if len(list) > limit {
-		return nil, Fail(InvalidValue, path, "%s has %d values; at most %d are allowed", path, len(list), limit)
+		return nil, NewError(InvalidValue, path, "%s has %d values; at most %d are allowed", path, len(list), limit)
 	}
 	out := make([]any, 0, len(list))
 	for i, item := range list {
 		element := item
-		if !r.takes(a, item) {
-			if element, err = r.Element(a, elementPath(path, i, len(list)), item); err != nil {
+		if !r.canUseAsIs(a, item) {
+			if element, err = r.ReadElement(a, elementPath(path, i, len(list)), item); err != nil {
 				return nil, err
 			}
 		}
@@ -78,14 +78,14 @@ func (r *Reader) Value(a *Attribute, path string, v any) (any, error) {
 			maps.DeleteFunc(o, func(_ string, v any) bool { return v == nil })
 		}
 		switch {
-		case IsNothing(element):
-		case !a.Empty(element) || r.naming:
+		case IsUnassigned(element):
+		case !a.IsEmpty(element) || r.selector:
 			out = append(out, element)
-		case !r.Grant(LabelsOnly, path):
-			return nil, Fail(InvalidValue, path, "%s has labels, but no value that they belong to", elementPath(path, i, len(list)))
+		case !r.Tolerate(LabelsOnly, path):
+			return nil, NewError(InvalidValue, path, "%s has labels, but no value that they belong to", elementPath(path, i, len(list)))
 		}
 	}
-	if err := CheckPrimary(path, out); err != nil && !r.naming {
+	if err := CheckPrimary(path, out); err != nil && !r.selector {
 		return nil, err
 	}
 	if out, err = r.dedupe(a, path, out); err != nil || len(out) == 0 {
@@ -102,9 +102,9 @@ func elementPath(path string, i, n int) string {
 	return path + "[" + strconv.Itoa(i) + "]"
 }
 
-func (r *Reader) list(a *Attribute, path string, v any) ([]any, error) {
+func (r *Reader) readList(a *Attribute, path string, v any) ([]any, error) {
 	if text, ok := v.(string); ok && a.Type == TypeComplex {
-		if decoded, ok := r.jsonText(path, text); ok {
+		if decoded, ok := r.decodeEmbeddedJSON(path, text); ok {
 			v = decoded
 		}
 	}
@@ -114,56 +114,56 @@ func (r *Reader) list(a *Attribute, path string, v any) ([]any, error) {
 	case []any:
 		return v, nil
 	}
-	if IsNothing(v) {
+	if IsUnassigned(v) {
 		return nil, nil
 	}
-	if !r.Grant(SingleForList, path) {
-		return nil, Fail(InvalidValue, path, "%s must be a list", path)
+	if !r.Tolerate(SingleForList, path) {
+		return nil, NewError(InvalidValue, path, "%s must be a list", path)
 	}
 	return []any{v}, nil
 }
 
-// jsonText decodes an object or a list written as text.
-func (r *Reader) jsonText(path, text string) (any, bool) {
+// decodeEmbeddedJSON decodes an object or a list written as text.
+func (r *Reader) decodeEmbeddedJSON(path, text string) (any, bool) {
 	trimmed := strings.TrimSpace(text)
 	if trimmed == "" || trimmed[0] != '{' && trimmed[0] != '[' {
 		return nil, false
 	}
 	v, err := DecodeJSON([]byte(trimmed))
-	if err != nil || !r.Grant(JSONText, path) {
+	if err != nil || !r.Tolerate(JSONText, path) {
 		return nil, false
 	}
 	return v, true
 }
 
-// Element reads one value of an attribute, whether it is multi-valued or not.
-func (r *Reader) Element(a *Attribute, path string, v any) (any, error) {
+// ReadElement reads one value of an attribute, whether it is multi-valued or not.
+func (r *Reader) ReadElement(a *Attribute, path string, v any) (any, error) {
 	if list, ok := v.([]any); ok {
 		switch {
 		case len(list) == 0:
 			return nil, nil
-		case len(list) > 1 || !r.Grant(ListForSingle, path):
-			return nil, Fail(InvalidValue, path, "%s must be a single value, not a list of %d", path, len(list))
+		case len(list) > 1 || !r.Tolerate(ListForSingle, path):
+			return nil, NewError(InvalidValue, path, "%s must be a single value, not a list of %d", path, len(list))
 		}
 		v = list[0]
 		if _, nested := v.([]any); nested {
-			return nil, r.mistyped(a, path, v)
+			return nil, r.typeError(a, path, v)
 		}
 	}
 	if o, ok := v.(Object); ok && len(o) > 0 && a.Type != TypeComplex {
 		inner, found := lookup(o, "value")
-		if !found || !r.Grant(ObjectForText, path) {
-			return nil, r.mistyped(a, path, v)
+		if !found || !r.Tolerate(ObjectForText, path) {
+			return nil, r.typeError(a, path, v)
 		}
 		v = inner
 	}
-	if IsNothing(v) {
+	if IsUnassigned(v) {
 		return nil, nil
 	}
 	if a.Type == TypeComplex {
-		return r.complex(a, path, v)
+		return r.readComplex(a, path, v)
 	}
-	return r.scalar(a, path, v)
+	return r.readScalar(a, path, v)
 }
 
 func lookup(o Object, name string) (any, bool) {
@@ -175,11 +175,11 @@ func lookup(o Object, name string) (any, bool) {
 	return nil, false
 }
 
-func (r *Reader) complex(a *Attribute, path string, v any) (any, error) {
+func (r *Reader) readComplex(a *Attribute, path string, v any) (any, error) {
 	o, ok := v.(Object)
 	if !ok {
 		var err error
-		if o, err = r.promote(a, path, v); err != nil || o == nil {
+		if o, err = r.scalarToObject(a, path, v); err != nil || o == nil {
 			return nil, err
 		}
 	}
@@ -188,7 +188,7 @@ func (r *Reader) complex(a *Attribute, path string, v any) (any, error) {
 	for _, key := range sortedKeys(o) {
 		sub := a.Sub(key)
 		if sub == nil {
-			if err := r.unknown(path, key, o[key]); err != nil {
+			if err := r.handleUnknown(path, key, o[key]); err != nil {
 				return nil, err
 			}
 			continue
@@ -197,9 +197,9 @@ func (r *Reader) complex(a *Attribute, path string, v any) (any, error) {
 			continue
 		}
 		if _, repeated := out[sub.Name]; repeated {
-			return nil, Fail(InvalidSyntax, path, "%s.%s occurs twice, in different spellings", path, sub.Name)
+			return nil, NewError(InvalidSyntax, path, "%s.%s occurs twice, in different spellings", path, sub.Name)
 		}
-		value, err := r.Value(sub, path+"."+sub.Name, o[key])
+		value, err := r.ReadValue(sub, path+"."+sub.Name, o[key])
 		if err != nil {
 			return nil, err
 		}
@@ -210,26 +210,26 @@ func (r *Reader) complex(a *Attribute, path string, v any) (any, error) {
 	switch {
 	case len(out) > 0 || r.Partial:
 		return out, nil
-	case r.naming && says(o):
-		return nil, Fail(InvalidValue, path, "%s says nothing by which a value could be found", path)
+	case r.selector && hasAnyValue(o):
+		return nil, NewError(InvalidValue, path, "%s says nothing by which a value could be found", path)
 	}
 	return nil, nil
 }
 
-// Attributes reads what stands under the URN of a schema: an object of its
+// ReadSchemaObject reads what stands under the URN of a schema: an object of its
 // attributes, or nil for no value.
-func (r *Reader) Attributes(urn string, v any) (Object, error) {
+func (r *Reader) ReadSchemaObject(urn string, v any) (Object, error) {
 	if text, ok := v.(string); ok {
-		if decoded, ok := r.jsonText(urn, text); ok {
+		if decoded, ok := r.decodeEmbeddedJSON(urn, text); ok {
 			v = decoded
 		}
 	}
-	if list, ok := v.([]any); ok && len(list) == 1 && r.Grant(ListForSingle, urn) {
+	if list, ok := v.([]any); ok && len(list) == 1 && r.Tolerate(ListForSingle, urn) {
 		v = list[0]
 	}
 	o, ok := v.(Object)
-	if !ok && !IsNothing(v) {
-		return nil, Fail(InvalidValue, urn, "%s must be an object of attributes, but is %s", urn, describe(v))
+	if !ok && !IsUnassigned(v) {
+		return nil, NewError(InvalidValue, urn, "%s must be an object of attributes, but is %s", urn, describeValue(v))
 	}
 	return o, nil
 }
@@ -241,7 +241,7 @@ func (r *Reader) unwrap(a *Attribute, path string, o Object) Object {
 	if !ok || a.Sub("value") == nil || !strings.HasPrefix(text, "{") {
 		return o
 	}
-	decoded, _ := r.jsonText(path, text)
+	decoded, _ := r.decodeEmbeddedJSON(path, text)
 	inner, ok := decoded.(Object)
 	if _, wrapped := inner["value"].(string); !ok || !wrapped {
 		return o
@@ -254,31 +254,31 @@ func (r *Reader) unwrap(a *Attribute, path string, o Object) Object {
 	return inner
 }
 
-// promote makes an object of a lone value: JSON text, or the "value" of an
+// scalarToObject makes an object of a lone value: JSON text, or the "value" of an
 // attribute that has such a sub-attribute.
-func (r *Reader) promote(a *Attribute, path string, v any) (Object, error) {
+func (r *Reader) scalarToObject(a *Attribute, path string, v any) (Object, error) {
 	text, isText := v.(string)
 	if isText {
-		if decoded, ok := r.jsonText(path, text); ok {
-			if o, ok := decoded.(Object); ok || IsNothing(decoded) {
+		if decoded, ok := r.decodeEmbeddedJSON(path, text); ok {
+			if o, ok := decoded.(Object); ok || IsUnassigned(decoded) {
 				return o, nil
 			}
-			return nil, r.mistyped(a, path, v)
+			return nil, r.typeError(a, path, v)
 		}
 	}
 	_, isNumber := v.(json.Number)
-	lone := (isText || isNumber) && a.Sub("value") != nil
-	if !lone || !r.Grant(TextForObject, path) {
-		return nil, r.mistyped(a, path, v)
+	canWrap := (isText || isNumber) && a.Sub("value") != nil
+	if !canWrap || !r.Tolerate(TextForObject, path) {
+		return nil, r.typeError(a, path, v)
 	}
 	return Object{"value": v}, nil
 }
 
-func (r *Reader) mistyped(a *Attribute, path string, v any) error {
-	return Fail(InvalidValue, path, "%s must be %s, but is %s", path, wanted(a.Type), describe(v))
+func (r *Reader) typeError(a *Attribute, path string, v any) error {
+	return NewError(InvalidValue, path, "%s must be %s, but is %s", path, describeType(a.Type), describeValue(v))
 }
 
-func wanted(t Type) string {
+func describeType(t Type) string {
 	switch t {
 	case TypeComplex:
 		return "an object"
@@ -296,14 +296,14 @@ func wanted(t Type) string {
 	return "a string"
 }
 
-func describe(v any) string {
+func describeValue(v any) string {
 	switch v := v.(type) {
 	case nil:
 		return "null"
 	case string:
 		return Quote(v)
 	case json.Number:
-		return "the number " + clip(v.String(), quoteLimit)
+		return "the number " + truncate(v.String(), quoteLimit)
 	case bool:
 		return strconv.FormatBool(v)
 	case []any:
@@ -314,40 +314,40 @@ func describe(v any) string {
 	return fmt.Sprintf("%T", v)
 }
 
-func (r *Reader) scalar(a *Attribute, path string, v any) (any, error) {
+func (r *Reader) readScalar(a *Attribute, path string, v any) (any, error) {
 	text, isText := v.(string)
 	if len(text) > MaxText {
-		return nil, Fail(InvalidValue, path, "%s is longer than %d bytes", path, MaxText)
+		return nil, NewError(InvalidValue, path, "%s is longer than %d bytes", path, MaxText)
 	}
 	switch a.Type {
 	case TypeBoolean:
-		return r.boolean(a, path, v)
+		return r.readBoolean(a, path, v)
 	case TypeInteger, TypeDecimal:
-		return r.number(a, path, v)
+		return r.readNumber(a, path, v)
 	}
-	if n, ok := v.(json.Number); ok && len(n) <= maxDigits && a.Type == TypeString && r.Grant(NumberForText, path) {
+	if n, ok := v.(json.Number); ok && len(n) <= maxDigits && a.Type == TypeString && r.Tolerate(NumberForText, path) {
 		return n.String(), nil
 	}
 	ok := isText
 	switch {
 	case ok && a.Type == TypeDateTime:
-		text, ok = r.moment(path, text)
+		text, ok = r.readDateTime(path, text)
 	case ok && a.Type == TypeBinary:
 		ok = isBase64(text)
 	}
 	if !ok {
-		return nil, r.mistyped(a, path, v)
+		return nil, r.typeError(a, path, v)
 	}
 	return text, nil
 }
 
-func (r *Reader) moment(path, text string) (string, bool) {
+func (r *Reader) readDateTime(path, text string) (string, bool) {
 	at, ok := ParseTime(text)
 	if !ok {
 		return "", false
 	}
-	kept, isExact := WriteTime(text, at)
-	return kept, isExact || r.Grant(LooseTime, path)
+	canonical, isExact := FormatTime(text, at)
+	return canonical, isExact || r.Tolerate(LooseTime, path)
 }
 
 func isBase64(text string) bool {
@@ -360,20 +360,20 @@ func isBase64(text string) bool {
 	return err == nil
 }
 
-func (r *Reader) boolean(a *Attribute, path string, v any) (any, error) {
+func (r *Reader) readBoolean(a *Attribute, path string, v any) (any, error) {
 	if b, ok := v.(bool); ok {
 		return b, nil
 	}
 	text, _ := v.(string)
-	b, ok := BooleanText(text)
-	if !ok || !r.Grant(TextForBoolean, path) {
-		return nil, r.mistyped(a, path, v)
+	b, ok := ParseBool(text)
+	if !ok || !r.Tolerate(TextForBoolean, path) {
+		return nil, r.typeError(a, path, v)
 	}
 	return b, nil
 }
 
-// BooleanText reads "True" or "false" in any letter case.
-func BooleanText(text string) (value, ok bool) {
+// ParseBool reads "True" or "false" in any letter case.
+func ParseBool(text string) (value, ok bool) {
 	value = strings.EqualFold(text, "true")
 	return value, value || strings.EqualFold(text, "false")
 }

@@ -14,7 +14,7 @@ type Schema struct {
 }
 
 // Attribute finds an attribute of the schema by name, or nil.
-func (s *Schema) Attribute(name string) *Attribute { return find(s.Attributes, name) }
+func (s *Schema) Attribute(name string) *Attribute { return findAttribute(s.Attributes, name) }
 
 // Extension is a schema that adds attributes to a resource type under its own
 // URN (RFC 7643 §3.3).
@@ -39,24 +39,24 @@ type ResourceType struct {
 	// onRequest tells that an extension has an attribute that is returned on
 	// request only.
 	onRequest bool
-	// fixed are the immutable attributes of extensions (see CheckImmutable). The
+	// immutable are the immutable attributes of extensions (see CheckImmutable). The
 	// core has none but those of links, which are not changed in place.
-	fixed []Ref
+	immutable []Ref
 }
 
 // With returns the same resource type with more extensions. The receiver is left
 // as it is.
 func (rt *ResourceType) With(ext ...Extension) *ResourceType {
-	wider := *rt
-	wider.Extensions = make([]Extension, 0, len(rt.Extensions)+len(ext))
-	wider.Extensions = append(wider.Extensions, rt.Extensions...)
-	wider.Extensions = append(wider.Extensions, ext...)
-	wider.fixed = slices.Clip(rt.fixed)
+	extended := *rt
+	extended.Extensions = make([]Extension, 0, len(rt.Extensions)+len(ext))
+	extended.Extensions = append(extended.Extensions, rt.Extensions...)
+	extended.Extensions = append(extended.Extensions, ext...)
+	extended.immutable = slices.Clip(rt.immutable)
 	for _, e := range ext {
-		wider.fixed = append(wider.fixed, immutables(e.Schema)...)
-		wider.onRequest = wider.onRequest || slices.ContainsFunc(e.Schema.Attributes, func(a Attribute) bool { return a.Returned == ReturnedRequest })
+		extended.immutable = append(extended.immutable, immutableRefs(e.Schema)...)
+		extended.onRequest = extended.onRequest || slices.ContainsFunc(e.Schema.Attributes, func(a Attribute) bool { return a.Returned == ReturnedRequest })
 	}
-	return &wider
+	return &extended
 }
 
 // Extension finds an extension by URN without regard to case, or nil.
@@ -84,7 +84,7 @@ func (rt *ResourceType) Attribute(name string) *Attribute {
 	if a := rt.Core.Attribute(name); a != nil {
 		return a
 	}
-	return find(rt.common, name)
+	return findAttribute(rt.common, name)
 }
 
 // commonAttributes are those of RFC 7643 §3.1, in the order of an answer; meta

@@ -96,7 +96,7 @@ func TestProjection(t *testing.T) {
 	}
 }
 
-func TestProjection_wants(t *testing.T) {
+func TestProjection_Includes(t *testing.T) {
 	rt := Group()
 	tests := []struct {
 		attributes, excluded string
@@ -106,24 +106,24 @@ func TestProjection_wants(t *testing.T) {
 	}
 	for _, test := range tests {
 		p := NewProjection(rt, []string{test.attributes}, []string{test.excluded})
-		if got := p.Wants("members"); got != test.want {
+		if got := p.Includes("members"); got != test.want {
 			t.Errorf("%+v: got %v", test, got)
 		}
-		if !p.Wants("id") {
+		if !p.Includes("id") {
 			t.Errorf("%+v: id is always wanted", test)
 		}
 	}
-	if p := NewProjection(rt, []string{"meta.created"}, nil); !p.Wants("meta") || p.Wants("externalId") {
+	if p := NewProjection(rt, []string{"meta.created"}, nil); !p.Includes("meta") || p.Includes("externalId") {
 		t.Error("meta")
 	}
 }
 
-func TestProjection_request(t *testing.T) {
+func TestProjection_returnedOnRequest(t *testing.T) {
 	rt := User().With(Extension{Schema: &Schema{ID: "urn:x", Attributes: []Attribute{{Name: "rare", Returned: ReturnedRequest}, {Name: "common"}}}})
 	o := Object{"id": "1", "urn:x": Object{"rare": "r", "common": "c"}}
 	for _, test := range []struct{ attributes, want string }{{"", "common"}, {"urn:x:rare", "rare"}, {"urn:x", "common rare"}} {
-		shown, _ := NewProjection(rt, []string{test.attributes}, nil).Apply(o)["urn:x"].(Object)
-		if got := strings.Join(sortedKeys(shown), " "); got != test.want {
+		projected, _ := NewProjection(rt, []string{test.attributes}, nil).Apply(o)["urn:x"].(Object)
+		if got := strings.Join(sortedKeys(projected), " "); got != test.want {
 			t.Errorf("%q: got %q", test.attributes, got)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// TestField_typed06_dates: a date of an organization's own comes back as an xsd:dateTime with zone, however it was written.
-func TestField_typed06_dates(t *testing.T) {
+// TestDateTime_isReturnedWithZone: a date of an organization's own comes back as an xsd:dateTime with zone, however it was written.
+func TestDateTime_isReturnedWithZone(t *testing.T) {
 	const urn = "urn:example:scim:Badge"
 	for _, test := range []struct {
 		sent, want string
@@ -34,16 +34,16 @@ func TestField_typed06_dates(t *testing.T) {
 				t.Errorf("%s gives %s, %v; want %s", example, got, err, test.want)
 			}
 			got, _, err := patchBadge(body, schema.Strict())
-			refused, isRefused := errors.AsType[*schema.Error](err)
-			if strict && !strings.Contains(got, `"`+test.want+`"`) || !strict && (!isRefused || refused.ScimType != schema.InvalidValue) {
+			scimErr, rejected := errors.AsType[*schema.Error](err)
+			if strict && !strings.Contains(got, `"`+test.want+`"`) || !strict && (!rejected || scimErr.ScimType != schema.InvalidValue) {
 				t.Errorf("strict: %s gives %s, %v", example, got, err)
 			}
 		}
 	}
 }
 
-// TestField_typed06_shapes: the strict profile refuses each simple attribute that is given an object, and each complex one that is given a text.
-func TestField_typed06_shapes(t *testing.T) {
+// TestStrict_rejectsMismatchedTypes: the strict profile refuses each simple attribute that is given an object, and each complex one that is given a text.
+func TestStrict_rejectsMismatchedTypes(t *testing.T) {
 	for _, s := range []*schema.Schema{schema.User().Core, schema.User().Extensions[0].Schema} {
 		for i := range s.Attributes {
 			a := &s.Attributes[i]
@@ -60,7 +60,7 @@ func TestField_typed06_shapes(t *testing.T) {
 			for _, verb := range []string{"add", "replace"} {
 				body := fmt.Sprintf(`{"schemas":["%s"],"Operations":[{"op":"%s","path":"%s","value":%s}]}`, patch.URN, verb, path, value)
 				_, _, err := patchUser(body, schema.Strict())
-				if refused, ok := errors.AsType[*schema.Error](err); !ok || refused.ScimType != schema.InvalidValue {
+				if scimErr, ok := errors.AsType[*schema.Error](err); !ok || scimErr.ScimType != schema.InvalidValue {
 					t.Errorf("%s %s %s: %v", verb, path, value, err)
 				}
 			}
@@ -73,42 +73,42 @@ func TestField_typed06_shapes(t *testing.T) {
 	}
 }
 
-// TestField_typed06_schemas: /Schemas says of each attribute what RFC 7643 §7 wants said, of an organization's own schema, too.
-func TestField_typed06_schemas(t *testing.T) {
-	own := parsed(t, `{"id": "urn:example:scim:schemas:Badge:1.0:User", "attributes": [{"name": "page", "type": "reference"},
+// TestSchemaDocument_hasAllCharacteristics: /Schemas says of each attribute what RFC 7643 §7 wants said, of an organization's own schema, too.
+func TestSchemaDocument_hasAllCharacteristics(t *testing.T) {
+	custom := mustParseExtension(t, `{"id": "urn:example:scim:schemas:Badge:1.0:User", "attributes": [{"name": "page", "type": "reference"},
 		{"name": "doors", "type": "complex", "multiValued": true, "subAttributes": [{"name": "$ref", "type": "reference"}]}]}`)
-	if text := string(schema.CanonicalSchema(own)); strings.Contains(text, "external") {
+	if text := string(schema.CanonicalSchema(custom)); strings.Contains(text, "external") {
 		t.Errorf("what is the default is kept: %s", text)
 	}
-	if doc := schema.SchemaDocument(own, ""); doc.Name != "Badge" || !slices.Equal(doc.Attributes[0].ReferenceTypes, []string{"external"}) {
+	if doc := schema.SchemaDocument(custom, ""); doc.Name != "Badge" || !slices.Equal(doc.Attributes[0].ReferenceTypes, []string{"external"}) {
 		t.Errorf("the schema is %+v", doc)
 	}
-	for _, s := range []*schema.Schema{own, schema.User().Core, schema.User().Extensions[0].Schema, schema.Group().Core} {
+	for _, s := range []*schema.Schema{custom, schema.User().Core, schema.User().Extensions[0].Schema, schema.Group().Core} {
 		doc := schema.SchemaDocument(s, "")
 		if doc.Name == "" {
 			t.Errorf("%s has no name", doc.ID)
 		}
-		complete(t, doc.ID, doc.Attributes)
+		checkCharacteristics(t, doc.ID, doc.Attributes)
 	}
 }
 
-func complete(t *testing.T, place string, attributes []schema.AttributeDoc) {
+func checkCharacteristics(t *testing.T, path string, attributes []schema.AttributeDoc) {
 	t.Helper()
 	for i := range attributes {
 		a := &attributes[i]
-		place := place + "." + a.Name
+		path := path + "." + a.Name
 		text, err := json.Marshal(a)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, member := range []string{"name", "type", "multiValued", "description", "required", "caseExact", "mutability", "returned", "uniqueness"} {
 			if !strings.Contains(string(text), `"`+member+`":`) {
-				t.Errorf("%s does not say %s", place, member)
+				t.Errorf("%s does not say %s", path, member)
 			}
 		}
 		if (a.Type == "reference") != (len(a.ReferenceTypes) > 0) || (a.Type == "complex") != (len(a.SubAttributes) > 0) {
-			t.Errorf("%s: %s", place, text)
+			t.Errorf("%s: %s", path, text)
 		}
-		complete(t, place, a.SubAttributes)
+		checkCharacteristics(t, path, a.SubAttributes)
 	}
 }

@@ -7,19 +7,19 @@ import (
 	"time"
 )
 
-// moment is xsd:dateTime as clients write it: the zone may lack its colon, or the
+// looseDateTime is xsd:dateTime as clients write it: the zone may lack its colon, or the
 // whole time may be missing. A query string turns the + of a zone into a blank.
-var moment = regexp.MustCompile(`^(-?\d{4,6})-(\d\d)-(\d\d)` +
+var looseDateTime = regexp.MustCompile(`^(-?\d{4,6})-(\d\d)-(\d\d)` +
 	`(?:[Tt ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?)?` +
 	`(?:([Zz])|([-+ ])(\d\d)(?::?(\d\d))?)?$`)
 
-// exact is xsd:dateTime as XML Schema has it; the zone may be missing.
-var exact = regexp.MustCompile(`^-?\d{4,6}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(Z|[-+]\d\d:\d\d)?$`)
+// xsdDateTime is xsd:dateTime as XML Schema has it; the zone may be missing.
+var xsdDateTime = regexp.MustCompile(`^-?\d{4,6}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(Z|[-+]\d\d:\d\d)?$`)
 
-// WriteTime returns a dateTime that ParseTime read as it is kept and answered:
+// FormatTime returns a dateTime that ParseTime read as it is kept and answered:
 // with date, time and zone. isExact reports whether the text was an xsd:dateTime.
-func WriteTime(text string, at time.Time) (kept string, isExact bool) {
-	form := exact.FindStringSubmatch(text)
+func FormatTime(text string, at time.Time) (canonical string, isExact bool) {
+	form := xsdDateTime.FindStringSubmatch(text)
 	at = at.UTC()
 	if form != nil && form[1] != "" || at.Year() < 0 || at.Year() > 9999 { // others have no such form
 		return text, form != nil
@@ -33,7 +33,7 @@ func ParseTime(text string) (at time.Time, ok bool) {
 	if at, err := time.Parse(time.RFC3339Nano, text); err == nil {
 		return at, true
 	}
-	part := moment.FindStringSubmatch(strings.TrimSpace(text))
+	part := looseDateTime.FindStringSubmatch(strings.TrimSpace(text))
 	if part == nil {
 		return time.Time{}, false
 	}

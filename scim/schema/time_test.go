@@ -33,8 +33,8 @@ func FuzzParseTime(f *testing.F) {
 		if !ok || at.UTC().Year() < 0 || at.UTC().Year() > 9999 {
 			return
 		}
-		if again, ok := ParseTime(at.UTC().Format(time.RFC3339Nano)); !ok || !again.Equal(at) {
-			t.Errorf("%q is %s, then %s", text, at, again)
+		if reparsed, ok := ParseTime(at.UTC().Format(time.RFC3339Nano)); !ok || !reparsed.Equal(at) {
+			t.Errorf("%q is %s, then %s", text, at, reparsed)
 		}
 	})
 }

@@ -40,13 +40,13 @@ func userSchema() *Schema {
 		{Name: "preferredLanguage", Description: "Preferred language, as in Accept-Language."},
 		{Name: "locale", Description: "Default location for formatting, such as en-US."},
 		{Name: "timezone", Description: "Time zone in the IANA form, such as Europe/Paris."},
-		{Name: "active", Type: TypeBoolean, Lasting: true, Description: "Whether the user may sign in."},
+		{Name: "active", Type: TypeBoolean, AlwaysSet: true, Description: "Whether the user may sign in."},
 		{Name: "password", CaseExact: true, Mutability: WriteOnly, Returned: ReturnedNever,
 			Description: "Accepted and discarded; sign-in is by the identity provider."},
-		plural("emails", "E-mail addresses.", TypeString, "work", "home", "other"),
-		plural("phoneNumbers", "Telephone numbers.", TypeString, "work", "home", "mobile", "fax", "pager", "other"),
-		plural("ims", "Instant messaging addresses.", TypeString, "aim", "gtalk", "icq", "xmpp", "msn", "skype", "qq", "yahoo"),
-		plural("photos", "URLs of photos.", TypeReference, "photo", "thumbnail"),
+		multiValuedAttribute("emails", "E-mail addresses.", TypeString, "work", "home", "other"),
+		multiValuedAttribute("phoneNumbers", "Telephone numbers.", TypeString, "work", "home", "mobile", "fax", "pager", "other"),
+		multiValuedAttribute("ims", "Instant messaging addresses.", TypeString, "aim", "gtalk", "icq", "xmpp", "msn", "skype", "qq", "yahoo"),
+		multiValuedAttribute("photos", "URLs of photos.", TypeReference, "photo", "thumbnail"),
 		{Name: "addresses", Type: TypeComplex, MultiValued: true, Description: "Postal addresses.", SubAttributes: []Attribute{
 			{Name: "formatted", Description: "The full address, formatted for display."},
 			{Name: "streetAddress", Description: "Street, house number and the like."},
@@ -64,15 +64,15 @@ func userSchema() *Schema {
 				{Name: "display", Mutability: ReadOnly, Description: "The name of the group."},
 				{Name: "type", Mutability: ReadOnly, CanonicalValues: []string{"direct", "indirect"}, Description: "How the user belongs to the group."},
 			}},
-		plural("entitlements", "Things the user is entitled to.", TypeString),
-		plural("roles", "Roles of the user.", TypeString),
-		plural("x509Certificates", "Certificates issued to the user.", TypeBinary),
+		multiValuedAttribute("entitlements", "Things the user is entitled to.", TypeString),
+		multiValuedAttribute("roles", "Roles of the user.", TypeString),
+		multiValuedAttribute("x509Certificates", "Certificates issued to the user.", TypeBinary),
 	}}
 }
 
-// plural builds a multi-valued attribute with the default sub-attributes of
+// multiValuedAttribute builds a multi-valued attribute with the default sub-attributes of
 // RFC 7643 §2.4.
-func plural(name, description string, value Type, types ...string) Attribute {
+func multiValuedAttribute(name, description string, value Type, types ...string) Attribute {
 	v := Attribute{Name: "value", Type: value, Description: "The value."}
 	if value == TypeReference {
 		v.CaseExact = true

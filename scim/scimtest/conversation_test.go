@@ -28,7 +28,7 @@ func TestConversations(t *testing.T) {
 				if _, ok := known[a.Operator]; !ok {
 					t.Errorf("%s, %s: unknown operator %q", c.ID, s.Name, a.Operator)
 				}
-				if _, err := nodes(nil, a.Path); err != nil {
+				if _, err := evalPath(nil, a.Path); err != nil {
 					t.Errorf("%s, %s: %v", c.ID, s.Name, err)
 				}
 				if a.Operator == "matches" {

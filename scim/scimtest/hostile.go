@@ -56,9 +56,9 @@ func HostileFilters() []Input {
 	}
 }
 
-// BearableFilters are filters that look bad and are none the less good: they
+// ExtremeFilters are filters that look bad and are none the less good: they
 // must be answered, quickly.
-func BearableFilters() []Input {
+func ExtremeFilters() []Input {
 	return []Input{
 		{"a nested quantifier", `userName co "` + strings.Repeat("(a+)+", 1_000) + `$"`},
 		{"a long needle", `userName co "` + strings.Repeat("a", 4_000) + `b"`},
@@ -113,7 +113,7 @@ func HostileJSON() []Input {
 		{"100,000 open objects", strings.Repeat(`{"a":`, 100_000)},
 		{"200,000 empty objects", "[" + strings.Repeat("{},", 200_000) + "{}]"},
 		{"200,000 numbers", "[" + strings.Repeat("0,", 200_000) + "0]"},
-		{"50,000 names", "{" + manyNames(50_000) + "}"},
+		{"50,000 names", "{" + generateFields(50_000) + "}"},
 		{"a repeated name", `{"schemas":[],"userName":"a","userName":"b"}`},
 		{"a repeated name, deep", `{"name":{"givenName":"a","givenName":"b"}}`},
 		{"an unclosed object", `{"userName":"a"`},
@@ -140,7 +140,7 @@ func HostileJSON() []Input {
 	}
 }
 
-func manyNames(n int) string {
+func generateFields(n int) string {
 	var b strings.Builder
 	for i := range n {
 		fmt.Fprintf(&b, `"a%d":0,`, i)
@@ -148,9 +148,9 @@ func manyNames(n int) string {
 	return b.String() + `"z":0`
 }
 
-// Short returns the inputs that are small enough to be mutated: seeds for fuzz
+// FuzzSeeds returns the inputs that are small enough to be mutated: seeds for fuzz
 // targets.
-func Short(inputs []Input) []string {
+func FuzzSeeds(inputs []Input) []string {
 	var texts []string
 	for _, in := range inputs {
 		if len(in.Text) <= 4<<10 {

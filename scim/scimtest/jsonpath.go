@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// nodes evaluates the JSONPath subset of FORMAT.md: $, .key, ['any key'], [n],
+// evalPath evaluates the JSONPath subset of FORMAT.md: $, .key, ['any key'], [n],
 // [*] and [?key=value].
-func nodes(document any, path string) ([]any, error) {
+func evalPath(document any, path string) ([]any, error) {
 	rest, ok := strings.CutPrefix(path, "$")
 	if !ok {
 		return nil, fmt.Errorf("the path %q does not start with $", path)
@@ -37,14 +37,14 @@ func cutSelector(path string) (selector, string, error) {
 		if end < 0 {
 			end = len(name)
 		}
-		return byKey(name[:end]), name[end:], nil
+		return selectKey(name[:end]), name[end:], nil
 	}
 	if quoted, ok := strings.CutPrefix(path, "['"); ok {
 		key, rest, closed := strings.Cut(quoted, "']")
 		if !closed {
 			return nil, "", fmt.Errorf("%q is not closed", path)
 		}
-		return byKey(key), rest, nil
+		return selectKey(key), rest, nil
 	}
 	inner, ok := strings.CutPrefix(path, "[")
 	inner, rest, closed := strings.Cut(inner, "]")
@@ -52,25 +52,25 @@ func cutSelector(path string) (selector, string, error) {
 		return nil, "", fmt.Errorf("%q is not understood", path)
 	}
 	if inner == "*" {
-		return elements, rest, nil
+		return selectElements, rest, nil
 	}
 	if condition, ok := strings.CutPrefix(inner, "?"); ok {
 		key, value, _ := strings.Cut(condition, "=")
-		return where(key, value), rest, nil
+		return selectWhere(key, value), rest, nil
 	}
 	n, err := strconv.Atoi(inner)
 	if err != nil {
 		return nil, "", fmt.Errorf("[%s] is not understood", inner)
 	}
 	return func(node any) []any {
-		if list := elements(node); n >= 0 && n < len(list) {
+		if list := selectElements(node); n >= 0 && n < len(list) {
 			return list[n : n+1]
 		}
 		return nil
 	}, rest, nil
 }
 
-func byKey(key string) selector {
+func selectKey(key string) selector {
 	return func(node any) []any {
 		object, _ := node.(map[string]any)
 		if value, ok := object[key]; ok {
@@ -80,17 +80,17 @@ func byKey(key string) selector {
 	}
 }
 
-func elements(node any) []any {
+func selectElements(node any) []any {
 	list, _ := node.([]any)
 	return list
 }
 
-func where(key, value string) selector {
+func selectWhere(key, value string) selector {
 	return func(node any) []any {
 		var kept []any
-		for _, element := range elements(node) {
+		for _, element := range selectElements(node) {
 			object, _ := element.(map[string]any)
-			if found, ok := object[key]; ok && strings.EqualFold(plain(found), value) {
+			if found, ok := object[key]; ok && strings.EqualFold(formatValue(found), value) {
 				kept = append(kept, element)
 			}
 		}

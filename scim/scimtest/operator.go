@@ -26,16 +26,16 @@ func operators() map[string]func(list []any, want any) (bool, error) {
 		"eq":          some(reflect.DeepEqual),
 		"ne":          none(reflect.DeepEqual),
 		"ieq":         some(equalFold),
-		"contains":    some(holds),
-		"notContains": none(holds),
+		"contains":    some(contains),
+		"notContains": none(contains),
 		"startsWith":  some(startsWith),
 		"type":        some(hasType),
 		"gte":         some(func(node, want any) bool { return compare(node, want, func(a, b float64) bool { return a >= b }) }),
 		"lte":         some(func(node, want any) bool { return compare(node, want, func(a, b float64) bool { return a <= b }) }),
-		"in":          some(func(node, want any) bool { return holds(want, node) }),
+		"in":          some(func(node, want any) bool { return contains(want, node) }),
 		"matches":     matches,
 		"exists":      func(list []any, want any) (bool, error) { return (len(list) > 0) == (want == true), nil },
-		"absent":      func(list []any, _ any) (bool, error) { return !slices.ContainsFunc(list, isValue), nil },
+		"absent":      func(list []any, _ any) (bool, error) { return !slices.ContainsFunc(list, hasValue), nil },
 		"len": func(list []any, want any) (bool, error) {
 			return len(list) == 1 && length(list[0]) == want, nil
 		},
@@ -43,25 +43,25 @@ func operators() map[string]func(list []any, want any) (bool, error) {
 	}
 }
 
-// check tells what is wrong with the nodes of a path, or "".
-func check(path string, list []any, operator string, want any) string {
+// checkAssertion tells what is wrong with the nodes of a path, or "".
+func checkAssertion(path string, list []any, operator string, want any) string {
 	test, ok := operators()[operator]
 	if !ok {
 		return fmt.Sprintf("%s: the operator %q is unknown", path, operator)
 	}
-	holds, err := test(list, want)
+	passed, err := test(list, want)
 	switch {
 	case err != nil:
 		return fmt.Sprintf("%s: %v", path, err)
-	case holds:
+	case passed:
 		return ""
 	case operator == "absent":
-		return fmt.Sprintf("%s is %s, want it absent", path, show(list))
+		return fmt.Sprintf("%s is %s, want it absent", path, formatNodes(list))
 	}
-	return fmt.Sprintf("%s is %s, want %s %s", path, show(list), operator, shorten(fmt.Sprintf("%#v", want)))
+	return fmt.Sprintf("%s is %s, want %s %s", path, formatNodes(list), operator, shorten(fmt.Sprintf("%#v", want)))
 }
 
-func show(list []any) string {
+func formatNodes(list []any) string {
 	if len(list) == 0 {
 		return "absent"
 	}
@@ -74,7 +74,7 @@ func equalFold(node, want any) bool {
 	return ok1 && ok2 && strings.EqualFold(a, b)
 }
 
-func holds(node, want any) bool {
+func contains(node, want any) bool {
 	switch node := node.(type) {
 	case []any:
 		return slices.ContainsFunc(node, func(element any) bool { return reflect.DeepEqual(element, want) })
@@ -113,9 +113,9 @@ func compare(node, want any, test func(a, b float64) bool) bool {
 	return ok1 && ok2 && test(a, b)
 }
 
-// isValue reports whether a node is more than null or [], which mean the same as
+// hasValue reports whether a node is more than null or [], which mean the same as
 // absence (RFC 7643 §2.5).
-func isValue(node any) bool {
+func hasValue(node any) bool {
 	list, isList := node.([]any)
 	return node != nil && (!isList || len(list) > 0)
 }

@@ -15,7 +15,7 @@ func TestOperators(t *testing.T) {
 	tests := []struct {
 		path, operator string
 		want           any
-		holds          bool
+		passes         bool
 	}{
 		{"$.s", "eq", "Text", true}, {"$.s", "eq", "text", false}, {"$.t", "eq", "true", false}, {"$.n", "eq", 5.0, true}, {"$.n", "eq", "5", false},
 		{"$.x", "eq", nil, false}, {"$.l[*].value", "eq", "2", true}, {"$.o", "eq", map[string]any{"a b": 1.0, "$ref": "r"}, true},
@@ -37,19 +37,19 @@ func TestOperators(t *testing.T) {
 		{"$.l[1].type", "eq", "home", true}, {"$.l[2]", "absent", nil, true}, {"$", "type", "object", true},
 	}
 	for _, test := range tests {
-		list, err := nodes(document, test.path)
+		list, err := evalPath(document, test.path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text := check(test.path, list, test.operator, test.want); (text == "") != test.holds {
+		if text := checkAssertion(test.path, list, test.operator, test.want); (text == "") != test.passes {
 			t.Errorf("%s %s %v: %q", test.path, test.operator, test.want, text)
 		}
 	}
 }
 
-func TestNodes_errors(t *testing.T) {
+func TestEvalPath_errors(t *testing.T) {
 	for _, path := range []string{"s", "$x", "$[x]", "$['x", "$[1"} {
-		if _, err := nodes(nil, path); err == nil {
+		if _, err := evalPath(nil, path); err == nil {
 			t.Errorf("%s: no error", path)
 		}
 	}

@@ -7,13 +7,13 @@ type Failure struct {
 	Conversation string
 	Step         string
 	Text         string
-	// Answer is what the server said, zero when there was no answer.
-	Answer Answer
+	// Response is what the server said, zero when there was no answer.
+	Response Response
 }
 
-// Answer is an answer in short. ScimType and Detail are those of an error body
+// Response is an answer in short. ScimType and Detail are those of an error body
 // (RFC 7644 §3.12), empty for any other body.
-type Answer struct {
+type Response struct {
 	Status   int
 	ScimType string
 	Detail   string
@@ -37,8 +37,8 @@ type Result struct {
 // Passed tells that the conversation was replayed and nothing was wrong.
 func (r Result) Passed() bool { return r.Skipped == "" && len(r.Failures) == 0 }
 
-// steps counts the steps that a list of failures is about.
-func steps(failures []Failure) int {
+// countSteps counts the steps that a list of failures is about.
+func countSteps(failures []Failure) int {
 	names := make(map[string]bool, len(failures))
 	for _, f := range failures {
 		names[f.Step] = true
@@ -60,11 +60,11 @@ func (r Report) Failures() []Failure {
 
 // Allow moves the failures that were meant from Failures to Refusals: a strict
 // server refuses what a quirk would grant. meant tells which.
-func (r Report) Allow(meant func(Failure) bool) {
+func (r Report) Allow(isExpected func(Failure) bool) {
 	for i := range r {
 		var kept []Failure
 		for _, f := range r[i].Failures {
-			if meant(f) {
+			if isExpected(f) {
 				r[i].Refusals = append(r[i].Refusals, f)
 			} else {
 				kept = append(kept, f)

@@ -26,39 +26,39 @@ type Tenant struct {
 	Token string
 }
 
-// Provider makes a fresh, empty tenant with the profile "default", "entra" or
+// TenantFactory makes a fresh, empty tenant with the profile "default", "entra" or
 // "strict".
-type Provider func(ctx context.Context, profile string) (Tenant, error)
+type TenantFactory func(ctx context.Context, profile string) (Tenant, error)
 
 // Runner replays conversations. Tenant is required.
 type Runner struct {
-	Tenant Provider
+	Tenant TenantFactory
 	// Client sends the requests; nil means one with a timeout of 30 seconds.
 	// Redirects are not followed in either case.
 	Client *http.Client
-	// Lacks names the capabilities that the server does not offer, such as
+	// Unsupported names the capabilities that the server does not offer, such as
 	// "bulk". Conversations that require one are skipped.
-	Lacks []string
+	Unsupported []string
 	// Profile, if set, is used in place of every conversation's own.
 	Profile string
-	// Unchanged makes it a failure that a request was refused and yet changed
+	// CheckUnchanged makes it a failure that a request was refused and yet changed
 	// something: what /Users and /Groups list is read before and after.
-	Unchanged bool
+	CheckUnchanged bool
 }
 
-// maxAnswer bounds how much of an answer is read.
-const maxAnswer = 16 << 20
+// maxResponseBytes bounds how much of an answer is read.
+const maxResponseBytes = 16 << 20
 
 // Run replays one conversation on fresh tenants.
 func (r *Runner) Run(ctx context.Context, c Conversation) Result {
 	result := Result{ID: c.ID, IdP: c.IdP}
 	for _, capability := range c.Requires {
-		if slices.Contains(r.Lacks, capability) {
+		if slices.Contains(r.Unsupported, capability) {
 			result.Skipped = capability
 			return result
 		}
 	}
-	p := player{ctx: ctx, tenants: map[string]Tenant{}, unchanged: r.Unchanged}
+	p := player{ctx: ctx, tenants: map[string]Tenant{}, checkUnchanged: r.CheckUnchanged}
 	p.vars.values = map[string]any{"run": randomHex(4)}
 	for i := 1; i <= 9; i++ {
 		p.vars.values[fmt.Sprintf("uuid%d", i)] = randomUUID()
@@ -68,30 +68,30 @@ func (r *Runner) Run(ctx context.Context, c Conversation) Result {
 		p.client = *r.Client
 	}
 	p.client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	if err := r.open(&p, c); err != nil {
+	if err := r.createTenants(&p, c); err != nil {
 		result.Failures = []Failure{{Conversation: c.ID, Step: "setup", Text: err.Error()}}
 		return result
 	}
 	for _, step := range c.Steps {
-		for _, done := range p.play(step) {
+		for _, out := range p.play(step) {
 			result.Steps++
-			for _, text := range done.failures {
-				result.Failures = append(result.Failures, Failure{Conversation: c.ID, Step: done.name, Text: text, Answer: done.answer})
+			for _, text := range out.failures {
+				result.Failures = append(result.Failures, Failure{Conversation: c.ID, Step: out.name, Text: text, Response: out.response})
 			}
 		}
 	}
 	return result
 }
 
-// open makes the tenants that the conversation needs: "a", and "b" if a step is
+// createTenants makes the tenants that the conversation needs: "a", and "b" if a step is
 // sent there.
-func (r *Runner) open(p *player, c Conversation) error {
+func (r *Runner) createTenants(p *player, c Conversation) error {
 	profile := c.Profile
 	if r.Profile != "" {
 		profile = r.Profile
 	}
 	names := []string{"a"}
-	if sendsTo(c.Steps, "b") {
+	if usesTenant(c.Steps, "b") {
 		names = append(names, "b")
 	}
 	for _, name := range names {
@@ -111,8 +111,8 @@ func (r *Runner) open(p *player, c Conversation) error {
 	return nil
 }
 
-func sendsTo(steps []Step, tenant string) bool {
-	return slices.ContainsFunc(steps, func(s Step) bool { return s.Tenant == tenant || sendsTo(s.Parallel, tenant) })
+func usesTenant(steps []Step, tenant string) bool {
+	return slices.ContainsFunc(steps, func(s Step) bool { return s.Tenant == tenant || usesTenant(s.Parallel, tenant) })
 }
 
 // RunAll replays conversations one after the other.
@@ -145,61 +145,61 @@ type player struct {
 	vars    variables
 	tenants map[string]Tenant
 
-	unchanged bool
+	checkUnchanged bool
 }
 
 type outcome struct {
 	name     string
 	failures []string
-	answer   Answer
+	response Response
 }
 
 // play performs a step, or all parallel ones of it.
 func (p *player) play(s Step) []outcome {
 	if len(s.Parallel) == 0 {
-		return []outcome{p.alone(s)}
+		return []outcome{p.playSingle(s)}
 	}
-	done := make([]outcome, len(s.Parallel))
-	var all sync.WaitGroup
+	outcomes := make([]outcome, len(s.Parallel))
+	var wg sync.WaitGroup
 	for i, part := range s.Parallel {
-		all.Go(func() {
-			done[i] = p.exchange(part)
-			done[i].name = strings.TrimPrefix(s.Name+" / "+part.Name, " / ")
+		wg.Go(func() {
+			outcomes[i] = p.exchange(part)
+			outcomes[i].name = strings.TrimPrefix(s.Name+" / "+part.Name, " / ")
 		})
 	}
-	all.Wait()
-	return done
+	wg.Wait()
+	return outcomes
 }
 
 // exchange sends one request and returns what is wrong with the answer.
 func (p *player) exchange(s Step) outcome {
-	wrong := func(text string) outcome { return outcome{name: s.Name, failures: []string{text}} }
+	failure := func(text string) outcome { return outcome{name: s.Name, failures: []string{text}} }
 	if err := pause.For(p.ctx, time.Duration(s.SleepMs)*time.Millisecond); err != nil && s.SleepMs > 0 {
-		return wrong(err.Error())
+		return failure(err.Error())
 	}
-	request, err := p.request(s)
+	request, err := p.buildRequest(s)
 	if err != nil {
-		return wrong(err.Error())
+		return failure(err.Error())
 	}
 	response, err := p.client.Do(request)
 	if err != nil {
-		return wrong(err.Error())
+		return failure(err.Error())
 	}
 	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer))
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
 	if err != nil {
-		return wrong("the answer cannot be read: " + err.Error())
+		return failure("the answer cannot be read: " + err.Error())
 	}
-	return outcome{name: s.Name, failures: p.judge(s, response, body), answer: answerOf(response.StatusCode, body)}
+	return outcome{name: s.Name, failures: p.checkResponse(s, response, body), response: summarizeResponse(response.StatusCode, body)}
 }
 
-func (p *player) request(s Step) (*http.Request, error) {
+func (p *player) buildRequest(s Step) (*http.Request, error) {
 	t := p.tenants[cmp.Or(s.Tenant, "a")]
-	address, err := p.address(t, s)
+	address, err := p.buildURL(t, s)
 	if err != nil {
 		return nil, err
 	}
-	body, has, err := p.body(s)
+	body, has, err := p.buildBody(s)
 	if err != nil {
 		return nil, err
 	}
@@ -223,7 +223,7 @@ func (p *player) request(s Step) (*http.Request, error) {
 			h.Del(name)
 			continue
 		}
-		text, err := p.vars.text(*value)
+		text, err := p.vars.expandString(*value)
 		if err != nil {
 			return nil, err
 		}
@@ -232,18 +232,18 @@ func (p *player) request(s Step) (*http.Request, error) {
 	return request, nil
 }
 
-func (p *player) address(t Tenant, s Step) (string, error) {
-	path, err := p.vars.text(s.Path)
+func (p *player) buildURL(t Tenant, s Step) (string, error) {
+	path, err := p.vars.expandString(s.Path)
 	if err != nil {
 		return "", err
 	}
 	var query []string
 	for _, parameter := range s.Query {
-		value, err := p.vars.text(parameter.Value)
+		value, err := p.vars.expandString(parameter.Value)
 		if err != nil {
 			return "", err
 		}
-		query = append(query, encode(parameter.Name, s.Encoding)+"="+encode(value, s.Encoding))
+		query = append(query, escapeQuery(parameter.Name, s.Encoding)+"="+escapeQuery(value, s.Encoding))
 	}
 	address := t.Base + path
 	if len(query) > 0 {
@@ -252,7 +252,7 @@ func (p *player) address(t Tenant, s Step) (string, error) {
 	return address + s.RawSuffix, nil
 }
 
-func encode(text, encoding string) string {
+func escapeQuery(text, encoding string) string {
 	escaped := url.QueryEscape(text)
 	if encoding == "plus" {
 		return escaped
@@ -260,10 +260,10 @@ func encode(text, encoding string) string {
 	return strings.ReplaceAll(escaped, "+", "%20")
 }
 
-func (p *player) body(s Step) (body []byte, has bool, err error) {
+func (p *player) buildBody(s Step) (body []byte, has bool, err error) {
 	switch {
 	case s.RawBody != nil:
-		text, err := p.vars.text(*s.RawBody)
+		text, err := p.vars.expandString(*s.RawBody)
 		if err != nil {
 			return nil, false, err
 		}
@@ -273,7 +273,7 @@ func (p *player) body(s Step) (body []byte, has bool, err error) {
 		if err := json.Unmarshal(s.Body, &value); err != nil {
 			return nil, false, err
 		}
-		if value, err = p.vars.deep(value); err != nil {
+		if value, err = p.vars.expandJSON(value); err != nil {
 			return nil, false, err
 		}
 		if body, err = json.Marshal(value); err != nil {
@@ -288,8 +288,8 @@ func (p *player) body(s Step) (body []byte, has bool, err error) {
 	return body, true, nil
 }
 
-// judge compares an answer with what is expected, then captures.
-func (p *player) judge(s Step, response *http.Response, body []byte) []string {
+// checkResponse compares an answer with what is expected, then captures.
+func (p *player) checkResponse(s Step, response *http.Response, body []byte) []string {
 	status := response.StatusCode
 	if !slices.Contains(s.Expect.Status, status) {
 		return []string{fmt.Sprintf("status %d, want %v; the body is %s", status, s.Expect.Status, shorten(string(body)))}
@@ -313,10 +313,10 @@ func (p *player) judge(s Step, response *http.Response, body []byte) []string {
 		}
 	}
 	var document any
-	parsed := json.Unmarshal(body, &document)
-	judged := s.Expect.JSONIfStatus == 0 || s.Expect.JSONIfStatus == status
-	if judged && len(s.Expect.JSON) > 0 {
-		if parsed != nil {
+	parseErr := json.Unmarshal(body, &document)
+	checkJSON := s.Expect.JSONIfStatus == 0 || s.Expect.JSONIfStatus == status
+	if checkJSON && len(s.Expect.JSON) > 0 {
+		if parseErr != nil {
 			return append(failures, "the body is not JSON: "+shorten(string(body)))
 		}
 		for _, a := range s.Expect.JSON {
@@ -331,20 +331,20 @@ func (p *player) judge(s Step, response *http.Response, body []byte) []string {
 	return append(failures, p.capture(s, response, document)...)
 }
 
-func (p *player) find(document any, path string) (list []any, spelled string, err error) {
-	if spelled, err = p.vars.text(path); err != nil {
+func (p *player) find(document any, path string) (list []any, expanded string, err error) {
+	if expanded, err = p.vars.expandString(path); err != nil {
 		return nil, path, err
 	}
-	list, err = nodes(document, spelled)
-	return list, spelled, err
+	list, err = evalPath(document, expanded)
+	return list, expanded, err
 }
 
 func (p *player) assert(path string, list []any, operator string, want any) string {
-	want, err := p.vars.deep(want)
+	want, err := p.vars.expandJSON(want)
 	if err != nil {
 		return err.Error()
 	}
-	return check(path, list, operator, want)
+	return checkAssertion(path, list, operator, want)
 }
 
 func (p *player) capture(s Step, response *http.Response, document any) (failures []string) {

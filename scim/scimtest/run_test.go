@@ -13,9 +13,9 @@ import (
 	"testing"
 )
 
-// echo answers with what it was sent, under the headers and status that the
+// newEchoServer answers with what it was sent, under the headers and status that the
 // query asks for.
-func echo(t *testing.T) *httptest.Server {
+func newEchoServer(t *testing.T) *httptest.Server {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
@@ -51,13 +51,13 @@ func echo(t *testing.T) *httptest.Server {
 	return server
 }
 
-// runner returns tenants /a and /b of the echo server, by turns.
-func runner(t *testing.T) *Runner {
-	server := echo(t)
-	var made atomic.Int32
+// newTestRunner returns tenants /a and /b of the echo server, by turns.
+func newTestRunner(t *testing.T) *Runner {
+	server := newEchoServer(t)
+	var created atomic.Int32
 	return &Runner{Tenant: func(_ context.Context, profile string) (Tenant, error) {
 		name := "a"
-		if made.Add(1)%2 == 0 {
+		if created.Add(1)%2 == 0 {
 			name = "b"
 		}
 		if profile != "default" {
@@ -67,7 +67,7 @@ func runner(t *testing.T) *Runner {
 	}}
 }
 
-func script(t *testing.T, steps string) Conversation {
+func newConversation(t *testing.T, steps string) Conversation {
 	t.Helper()
 	c := Conversation{ID: "test", IdP: "rfc", Profile: "default"}
 	if err := json.Unmarshal([]byte(steps), &c.Steps); err != nil {
@@ -106,7 +106,7 @@ func TestRun_passes(t *testing.T) {
 	}
 	for name, steps := range steps {
 		t.Run(name, func(t *testing.T) {
-			result := runner(t).Run(t.Context(), script(t, steps))
+			result := newTestRunner(t).Run(t.Context(), newConversation(t, steps))
 			for _, f := range result.Failures {
 				t.Error(f)
 			}
@@ -133,7 +133,7 @@ func TestRun_fails(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			result := runner(t).Run(t.Context(), script(t, `[{"name":"s","method":"GET",`+test.step+`}]`))
+			result := newTestRunner(t).Run(t.Context(), newConversation(t, `[{"name":"s","method":"GET",`+test.step+`}]`))
 			if len(result.Failures) != 1 || !strings.Contains(result.Failures[0].String(), test.want) {
 				t.Errorf("got %v, want one failure with %q", result.Failures, test.want)
 			}
@@ -141,20 +141,20 @@ func TestRun_fails(t *testing.T) {
 	}
 }
 
-func TestRun_goesOnAfterAFailedStep(t *testing.T) {
-	result := runner(t).Run(t.Context(), script(t, `[{"name":"one","method":"GET","path":"/x","expect":{"status":500}},{"name":"two","method":"GET","path":"/x","expect":{"status":501}}]`))
+func TestRun_continuesAfterFailedStep(t *testing.T) {
+	result := newTestRunner(t).Run(t.Context(), newConversation(t, `[{"name":"one","method":"GET","path":"/x","expect":{"status":500}},{"name":"two","method":"GET","path":"/x","expect":{"status":501}}]`))
 	if len(result.Failures) != 2 || result.Steps != 2 || result.Passed() {
 		t.Errorf("got %+v", result)
 	}
 }
 
 func TestRunAll(t *testing.T) {
-	r := runner(t)
-	r.Lacks = []string{"bulk"}
-	pass := script(t, `[{"name":"s","method":"GET","path":"/x","expect":{"status":200}}]`)
+	r := newTestRunner(t)
+	r.Unsupported = []string{"bulk"}
+	pass := newConversation(t, `[{"name":"s","method":"GET","path":"/x","expect":{"status":200}}]`)
 	fail, skip, broken := pass, pass, pass
 	fail.IdP, skip.IdP = "okta", "okta"
-	fail.Steps = script(t, `[{"name":"s","method":"GET","path":"/x","expect":{"status":500}}]`).Steps
+	fail.Steps = newConversation(t, `[{"name":"s","method":"GET","path":"/x","expect":{"status":500}}]`).Steps
 	skip.Requires = []string{"etag", "bulk"}
 	broken.Profile = "none"
 	report := r.RunAll(t.Context(), []Conversation{pass, fail, skip, broken})
@@ -178,18 +178,18 @@ func TestRun_unreachable(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	server.Close()
 	r := Runner{Tenant: func(context.Context, string) (Tenant, error) { return Tenant{Base: server.URL}, nil }}
-	if result := r.Run(t.Context(), script(t, `[{"name":"s","method":"GET","path":"/x","expect":{"status":200}}]`)); result.Passed() {
+	if result := r.Run(t.Context(), newConversation(t, `[{"name":"s","method":"GET","path":"/x","expect":{"status":200}}]`)); result.Passed() {
 		t.Error("a server that is not there passed")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if result := r.Run(ctx, script(t, `[{"name":"s","method":"GET","path":"/x","sleepMs":60000,"expect":{"status":200}}]`)); result.Passed() {
+	if result := r.Run(ctx, newConversation(t, `[{"name":"s","method":"GET","path":"/x","sleepMs":60000,"expect":{"status":200}}]`)); result.Passed() {
 		t.Error("a cancelled run passed")
 	}
 }
 
 // A server that refuses a write and keeps half of it is found out, and so is one that cannot be listed.
-func TestRun_unchanged(t *testing.T) {
+func TestRun_detectsChangeByRejectedRequest(t *testing.T) {
 	wrote := false
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {
@@ -205,11 +205,11 @@ func TestRun_unchanged(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	base := server.URL
-	r := Runner{Unchanged: true, Tenant: func(context.Context, string) (Tenant, error) { return Tenant{Base: base}, nil }}
-	c := script(t, `[{"name":"s","method":"POST","path":"/Users","expect":{"status":400}}]`)
+	r := Runner{CheckUnchanged: true, Tenant: func(context.Context, string) (Tenant, error) { return Tenant{Base: base}, nil }}
+	c := newConversation(t, `[{"name":"s","method":"POST","path":"/Users","expect":{"status":400}}]`)
 	result := r.Run(t.Context(), c)
-	want := Answer{Status: 400, ScimType: "invalidValue", Detail: "no"}
-	if len(result.Failures) != 1 || !strings.Contains(result.Failures[0].Text, "and yet") || result.Failures[0].Answer != want {
+	want := Response{Status: 400, ScimType: "invalidValue", Detail: "no"}
+	if len(result.Failures) != 1 || !strings.Contains(result.Failures[0].Text, "and yet") || result.Failures[0].Response != want {
 		t.Errorf("got %+v", result.Failures)
 	}
 	if result = r.Run(t.Context(), c); !result.Passed() {

@@ -27,7 +27,7 @@ type Seeds struct {
 func ReadSeeds(conversations []Conversation) Seeds {
 	var s Seeds
 	for _, c := range conversations {
-		s.steps(c.Steps)
+		s.addSteps(c.Steps)
 	}
 	for _, list := range []*[]string{&s.Filters, &s.Paths, &s.Patches, &s.Users, &s.Groups, &s.Bulks, &s.Searches, &s.Queries} {
 		slices.Sort(*list)
@@ -36,21 +36,21 @@ func ReadSeeds(conversations []Conversation) Seeds {
 	return s
 }
 
-func (s *Seeds) steps(list []Step) {
+func (s *Seeds) addSteps(list []Step) {
 	for _, step := range list {
-		s.steps(step.Parallel)
-		s.query(step)
-		if body := step.text(); body != "" {
-			s.body(step, body)
+		s.addSteps(step.Parallel)
+		s.addQuery(step)
+		if body := step.bodyText(); body != "" {
+			s.addBody(step, body)
 		}
 	}
 }
 
-func (s *Seeds) query(step Step) {
+func (s *Seeds) addQuery(step Step) {
 	var raw []string
 	for _, parameter := range step.Query {
-		value := settled(parameter.Value)
-		raw = append(raw, encode(parameter.Name, step.Encoding)+"="+encode(value, step.Encoding))
+		value := stripVariables(parameter.Value)
+		raw = append(raw, escapeQuery(parameter.Name, step.Encoding)+"="+escapeQuery(value, step.Encoding))
 		if strings.EqualFold(parameter.Name, "filter") {
 			s.Filters = append(s.Filters, value)
 		}
@@ -60,15 +60,15 @@ func (s *Seeds) query(step Step) {
 	}
 }
 
-// text is the body of a step as it is written in the script.
-func (step Step) text() string {
+// bodyText is the body of a step as it is written in the script.
+func (step Step) bodyText() string {
 	if step.RawBody != nil {
-		return settled(*step.RawBody)
+		return stripVariables(*step.RawBody)
 	}
-	return settled(string(step.Body))
+	return stripVariables(string(step.Body))
 }
 
-func (s *Seeds) body(step Step, body string) {
+func (s *Seeds) addBody(step Step, body string) {
 	switch {
 	case strings.HasSuffix(step.Path, "/.search"):
 		s.Searches = append(s.Searches, body)
@@ -76,7 +76,7 @@ func (s *Seeds) body(step Step, body string) {
 		s.Bulks = append(s.Bulks, body)
 	case step.Method == "PATCH":
 		s.Patches = append(s.Patches, body)
-		s.paths(body)
+		s.addPaths(body)
 	case strings.HasPrefix(step.Path, "/Groups"):
 		s.Groups = append(s.Groups, body)
 	default:
@@ -84,7 +84,7 @@ func (s *Seeds) body(step Step, body string) {
 	}
 }
 
-func (s *Seeds) paths(body string) {
+func (s *Seeds) addPaths(body string) {
 	var document struct{ Operations []struct{ Path string } }
 	if json.Unmarshal([]byte(body), &document) != nil {
 		return // a script may send what is no document
@@ -96,8 +96,8 @@ func (s *Seeds) paths(body string) {
 	}
 }
 
-// settled replaces every variable by its name.
-func settled(text string) string { return reference.ReplaceAllString(text, "$1") }
+// stripVariables replaces every variable by its name.
+func stripVariables(text string) string { return variablePattern.ReplaceAllString(text, "$1") }
 
 // Corpus returns the seeds of the conversations that travel with the project.
 func Corpus(t testing.TB) Seeds {
@@ -109,24 +109,24 @@ func Corpus(t testing.TB) Seeds {
 	return ReadSeeds(conversations)
 }
 
-// patience is far more than any input of a legal size may take.
-const patience = 5 * time.Second
+// cpuTimeLimit is far more than any input of a legal size may take.
+const cpuTimeLimit = 5 * time.Second
 
-// Within fails a test if the process works for more than a few seconds until the function that it returns is called:
-// defer scimtest.Within(t, input)(). How long others keep the processors does not count.
-func Within(t testing.TB, input string) func() {
+// LimitCPUTime fails a test if the process works for more than a few seconds until the function that it returns is called:
+// defer scimtest.LimitCPUTime(t, input)(). How long others keep the processors does not count.
+func LimitCPUTime(t testing.TB, input string) func() {
 	t.Helper()
-	start := worked(t)
+	start := cpuTime(t)
 	return func() {
 		t.Helper()
-		if took := worked(t) - start; took > patience {
+		if took := cpuTime(t) - start; took > cpuTimeLimit {
 			t.Errorf("%.200q took %s", input, took)
 		}
 	}
 }
 
-// worked returns how long this process has had a processor.
-func worked(t testing.TB) time.Duration {
+// cpuTime returns how long this process has had a processor.
+func cpuTime(t testing.TB) time.Duration {
 	t.Helper()
 	var usage unix.Rusage
 	if err := unix.Getrusage(unix.RUSAGE_SELF, &usage); err != nil {

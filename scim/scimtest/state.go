@@ -12,46 +12,46 @@ import (
 // errorURN is the schema of an error body (RFC 7644 §3.12).
 const errorURN = "urn:ietf:params:scim:api:messages:2.0:Error"
 
-// answerOf puts an answer in short.
-func answerOf(status int, body []byte) Answer {
-	var fault struct {
+// summarizeResponse puts an answer in short.
+func summarizeResponse(status int, body []byte) Response {
+	var scimErr struct {
 		Schemas  []string
 		ScimType string
 		Detail   string
 	}
-	if json.Unmarshal(body, &fault) != nil || !slices.Contains(fault.Schemas, errorURN) {
-		return Answer{Status: status}
+	if json.Unmarshal(body, &scimErr) != nil || !slices.Contains(scimErr.Schemas, errorURN) {
+		return Response{Status: status}
 	}
-	return Answer{Status: status, ScimType: fault.ScimType, Detail: fault.Detail}
+	return Response{Status: status, ScimType: scimErr.ScimType, Detail: scimErr.Detail}
 }
 
-// alone performs a step while nothing else goes on, so that it can be told
+// playSingle performs a step while nothing else goes on, so that it can be told
 // whether a refused request changed something all the same.
-func (p *player) alone(s Step) outcome {
-	if !p.unchanged || s.Method == http.MethodGet {
+func (p *player) playSingle(s Step) outcome {
+	if !p.checkUnchanged || s.Method == http.MethodGet {
 		return p.exchange(s)
 	}
-	before, err := p.state(s.Tenant)
+	before, err := p.readState(s.Tenant)
 	if err != nil {
 		return outcome{name: s.Name, failures: []string{err.Error()}}
 	}
-	done := p.exchange(s)
-	if done.answer.Status < 400 {
-		return done
+	out := p.exchange(s)
+	if out.response.Status < 400 {
+		return out
 	}
-	after, err := p.state(s.Tenant)
+	after, err := p.readState(s.Tenant)
 	if err != nil {
-		done.failures = append(done.failures, err.Error())
+		out.failures = append(out.failures, err.Error())
 	} else if after != before {
-		done.failures = append(done.failures, fmt.Sprintf("status %d, and yet %s became %s", done.answer.Status, before, after))
+		out.failures = append(out.failures, fmt.Sprintf("status %d, and yet %s became %s", out.response.Status, before, after))
 	}
-	return done
+	return out
 }
 
-// state is everything that a tenant's token can see.
-func (p *player) state(tenant string) (string, error) {
+// readState is everything that a tenant's token can see.
+func (p *player) readState(tenant string) (string, error) {
 	t := p.tenants[cmp.Or(tenant, "a")]
-	whole := ""
+	state := ""
 	for _, endpoint := range []string{"/Users", "/Groups"} {
 		request, err := http.NewRequestWithContext(p.ctx, http.MethodGet, t.Base+endpoint+"?count=1000", nil)
 		if err != nil {
@@ -62,7 +62,7 @@ func (p *player) state(tenant string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		body, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer))
+		body, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
 		_ = response.Body.Close()
 		if err != nil {
 			return "", err
@@ -70,7 +70,7 @@ func (p *player) state(tenant string) (string, error) {
 		if response.StatusCode != http.StatusOK {
 			return "", fmt.Errorf("%s cannot be listed: status %d", endpoint, response.StatusCode)
 		}
-		whole += string(body)
+		state += string(body)
 	}
-	return whole, nil
+	return state, nil
 }

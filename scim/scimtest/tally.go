@@ -26,8 +26,8 @@ type Count struct {
 
 func (c *Count) add(r Result) {
 	c.Steps += r.Steps
-	c.StepsFailed += steps(r.Failures)
-	c.StepsRefused += steps(r.Refusals)
+	c.StepsFailed += countSteps(r.Failures)
+	c.StepsRefused += countSteps(r.Refusals)
 	switch {
 	case r.Skipped != "":
 		c.Skipped++
@@ -60,17 +60,17 @@ func (r Report) TallyBy(names func(Result) []string) Tally {
 		}
 	}
 	var tally Tally
-	for _, name := range slices.SortedFunc(maps.Keys(counts), natural) {
+	for _, name := range slices.SortedFunc(maps.Keys(counts), compareNatural) {
 		tally = append(tally, *counts[name])
 	}
 	return tally
 }
 
-// natural orders names with numbers in them as people do: 3.4.2 before 3.12.
-func natural(a, b string) int {
+// compareNatural orders names with numbers in them as people do: 3.4.2 before 3.12.
+func compareNatural(a, b string) int {
 	for a != "" && b != "" {
-		x, restA := leading(a)
-		y, restB := leading(b)
+		x, restA := cutSortKey(a)
+		y, restB := cutSortKey(b)
 		if order := strings.Compare(x, y); order != 0 {
 			return order
 		}
@@ -79,9 +79,9 @@ func natural(a, b string) int {
 	return strings.Compare(a, b)
 }
 
-// leading cuts a run of digits, padded so that it compares as a number, or one
+// cutSortKey cuts a run of digits, padded so that it compares as a number, or one
 // other byte off a text.
-func leading(s string) (part, rest string) {
+func cutSortKey(s string) (part, rest string) {
 	n := 0
 	for n < len(s) && '0' <= s[n] && s[n] <= '9' {
 		n++
@@ -119,7 +119,7 @@ func PrintTable(w io.Writer, title string, columns ...Column) error {
 				names = append(names, c.Name)
 				rows[c.Name] = slices.Repeat([]string{"-\t-"}, len(columns))
 			}
-			rows[c.Name][i] = c.cells()
+			rows[c.Name][i] = c.formatCells()
 		}
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
@@ -134,13 +134,13 @@ func PrintTable(w io.Writer, title string, columns ...Column) error {
 	return table.Flush()
 }
 
-func (c Count) cells() string {
-	return words(c.Passed, c.Refused, c.Failed, c.Skipped) + "\t" +
-		words(c.Steps-c.StepsRefused-c.StepsFailed, c.StepsRefused, c.StepsFailed, 0)
+func (c Count) formatCells() string {
+	return formatCounts(c.Passed, c.Refused, c.Failed, c.Skipped) + "\t" +
+		formatCounts(c.Steps-c.StepsRefused-c.StepsFailed, c.StepsRefused, c.StepsFailed, 0)
 }
 
-// words writes the counts that are not zero: 7 passed, 1 refused.
-func words(passed, refused, failed, skipped int) string {
+// formatCounts writes the counts that are not zero: 7 passed, 1 refused.
+func formatCounts(passed, refused, failed, skipped int) string {
 	var parts []string
 	for _, count := range []struct {
 		n    int

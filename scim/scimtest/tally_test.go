@@ -47,7 +47,7 @@ func TestTallyBy(t *testing.T) {
 }
 
 func TestReadSeeds(t *testing.T) {
-	s := ReadSeeds([]Conversation{script(t, `[
+	s := ReadSeeds([]Conversation{newConversation(t, `[
 		{"name":"1","method":"GET","path":"/Users","query":{"filter":"id eq \"${u}\""}},
 		{"name":"2","parallel":[{"name":"3","method":"PATCH","path":"/Users/${u}","body":{"Operations":[{"op":"remove","path":"title"},{"op":"add"}]}}]},
 		{"name":"4","method":"POST","path":"/Groups","rawBody":"{"},

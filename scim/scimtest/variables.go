@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-var reference = regexp.MustCompile(`\$\{([^}]*)\}`)
+var variablePattern = regexp.MustCompile(`\$\{([^}]*)\}`)
 
 // variables are what ${name} stands for. Parallel steps share them.
 type variables struct {
@@ -31,50 +31,50 @@ func (v *variables) get(name string) (any, error) {
 	return value, nil
 }
 
-// text replaces the variables in a text.
-func (v *variables) text(s string) (string, error) {
-	value, err := v.splice(s)
+// expandString replaces the variables in a text.
+func (v *variables) expandString(s string) (string, error) {
+	value, err := v.expand(s)
 	if err != nil {
 		return "", err
 	}
-	return plain(value), nil
+	return formatValue(value), nil
 }
 
-// plain writes a JSON value as text; numbers as they are commonly written.
-func plain(value any) string {
+// formatValue writes a JSON value as text; numbers as they are commonly written.
+func formatValue(value any) string {
 	if number, ok := value.(float64); ok {
 		return strconv.FormatFloat(number, 'f', -1, 64)
 	}
 	return fmt.Sprint(value)
 }
 
-// splice replaces the variables in a text. A text that is nothing but one
+// expand replaces the variables in a text. A text that is nothing but one
 // variable takes its type.
-func (v *variables) splice(s string) (any, error) {
-	if at := reference.FindStringSubmatchIndex(s); at != nil && at[0] == 0 && at[1] == len(s) {
-		return v.get(s[at[2]:at[3]])
+func (v *variables) expand(s string) (any, error) {
+	if match := variablePattern.FindStringSubmatchIndex(s); match != nil && match[0] == 0 && match[1] == len(s) {
+		return v.get(s[match[2]:match[3]])
 	}
-	var failed error
-	out := reference.ReplaceAllStringFunc(s, func(found string) string {
+	var firstErr error
+	out := variablePattern.ReplaceAllStringFunc(s, func(found string) string {
 		value, err := v.get(found[2 : len(found)-1])
-		if err != nil && failed == nil {
-			failed = err
+		if err != nil && firstErr == nil {
+			firstErr = err
 		}
-		return plain(value)
+		return formatValue(value)
 	})
-	return out, failed
+	return out, firstErr
 }
 
-// deep replaces the variables in all texts of a JSON value, keys included.
-func (v *variables) deep(value any) (any, error) {
+// expandJSON replaces the variables in all texts of a JSON value, keys included.
+func (v *variables) expandJSON(value any) (any, error) {
 	switch value := value.(type) {
 	case string:
-		return v.splice(value)
+		return v.expand(value)
 	case []any:
 		out := make([]any, len(value))
 		for i := range value {
 			var err error
-			if out[i], err = v.deep(value[i]); err != nil {
+			if out[i], err = v.expandJSON(value[i]); err != nil {
 				return nil, err
 			}
 		}
@@ -82,11 +82,11 @@ func (v *variables) deep(value any) (any, error) {
 	case map[string]any:
 		out := make(map[string]any, len(value))
 		for key, inner := range value {
-			name, err := v.text(key)
+			name, err := v.expandString(key)
 			if err != nil {
 				return nil, err
 			}
-			if out[name], err = v.deep(inner); err != nil {
+			if out[name], err = v.expandJSON(inner); err != nil {
 				return nil, err
 			}
 		}

@@ -7,28 +7,28 @@ import (
 
 // URNs of RFC 7643 and RFC 7644.
 const (
-	coreUser   = "urn:ietf:params:scim:schemas:core:2.0:User"
-	coreGroup  = "urn:ietf:params:scim:schemas:core:2.0:Group"
-	enterprise = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
-	patchOp    = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
+	userSchema       = "urn:ietf:params:scim:schemas:core:2.0:User"
+	groupSchema      = "urn:ietf:params:scim:schemas:core:2.0:Group"
+	enterpriseSchema = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
+	patchOpSchema    = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
 )
 
 // resource is a SCIM resource, or a part of one, as JSON has it.
 type resource = map[string]any
 
-// text returns an attribute of a resource that is a string, or nothing.
-func text(r resource, name string) string {
+// stringAttr returns an attribute of a resource that is a string, or nothing.
+func stringAttr(r resource, name string) string {
 	s, _ := r[name].(string)
 	return s
 }
 
 // attribute is one line of a provider's attribute mapping: where a value of a person stands in a SCIM user.
 type attribute struct {
-	schema string // URN of the extension, empty in the core
-	name   string
-	label  string // of a plural attribute: the type of the value that is meant
-	sub    string
-	of     func(*Person) string
+	schema    string // URN of the extension, empty in the core
+	name      string
+	valueType string // of a plural attribute: the type of the value that is meant
+	subAttr   string
+	valueOf   func(*Person) string
 }
 
 // values are what a mapping makes of one person, by the paths of the attributes. Attributes without a value are not in it.
@@ -40,11 +40,11 @@ func (a *attribute) path() string {
 	if a.schema != "" {
 		path = a.schema + ":" + path
 	}
-	if a.label != "" {
-		path += fmt.Sprintf("[type eq %q]", a.label)
+	if a.valueType != "" {
+		path += fmt.Sprintf("[type eq %q]", a.valueType)
 	}
-	if a.sub != "" {
-		path += "." + a.sub
+	if a.subAttr != "" {
+		path += "." + a.subAttr
 	}
 	return path
 }
@@ -52,27 +52,27 @@ func (a *attribute) path() string {
 // isActive reports whether this is the one attribute that is a boolean.
 func (a *attribute) isActive() bool { return a.name == "active" }
 
-// put writes a value into a resource.
-func (a *attribute) put(r resource, value any) {
+// set writes a value into a resource.
+func (a *attribute) set(r resource, value any) {
 	if a.schema != "" {
-		r = child(r, a.schema)
+		r = ensureObject(r, a.schema)
 	}
 	switch {
-	case a.label != "":
+	case a.valueType != "":
 		list, _ := r[a.name].([]any)
-		element := resource{"type": a.label, a.sub: value}
+		element := resource{"type": a.valueType, a.subAttr: value}
 		if a.name == "emails" {
 			element["primary"] = true
 		}
 		r[a.name] = append(list, element)
-	case a.sub != "":
-		child(r, a.name)[a.sub] = value
+	case a.subAttr != "":
+		ensureObject(r, a.name)[a.subAttr] = value
 	default:
 		r[a.name] = value
 	}
 }
 
-func child(r resource, name string) resource {
+func ensureObject(r resource, name string) resource {
 	inner, ok := r[name].(resource)
 	if !ok {
 		inner = make(resource)
@@ -87,82 +87,82 @@ func (a *attribute) get(r resource) string {
 		r, _ = r[a.schema].(resource)
 	}
 	switch {
-	case a.label != "":
+	case a.valueType != "":
 		list, _ := r[a.name].([]any)
 		for _, entry := range list {
 			element, _ := entry.(resource)
-			if strings.EqualFold(text(element, "type"), a.label) {
-				return text(element, a.sub)
+			if strings.EqualFold(stringAttr(element, "type"), a.valueType) {
+				return stringAttr(element, a.subAttr)
 			}
 		}
 		return ""
-	case a.sub != "":
+	case a.subAttr != "":
 		inner, _ := r[a.name].(resource)
-		return text(inner, a.sub)
+		return stringAttr(inner, a.subAttr)
 	}
 	if active, ok := r[a.name].(bool); ok {
 		return fmt.Sprint(active)
 	}
-	return text(r, a.name)
+	return stringAttr(r, a.name)
 }
 
 // The mappings are put together from these lists.
-func identity() []attribute {
+func identityAttrs() []attribute {
 	return []attribute{
-		{name: "userName", of: func(p *Person) string { return p.UserName }},
-		{name: "externalId", of: func(p *Person) string { return p.ExternalID }},
-		{name: "active", of: func(p *Person) string { return fmt.Sprint(p.Active) }},
-		{name: "displayName", of: func(p *Person) string { return p.DisplayName() }},
-		{name: "name", sub: "givenName", of: func(p *Person) string { return p.Given }},
-		{name: "name", sub: "familyName", of: func(p *Person) string { return p.Family }},
+		{name: "userName", valueOf: func(p *Person) string { return p.UserName }},
+		{name: "externalId", valueOf: func(p *Person) string { return p.ExternalID }},
+		{name: "active", valueOf: func(p *Person) string { return fmt.Sprint(p.Active) }},
+		{name: "displayName", valueOf: func(p *Person) string { return p.DisplayName() }},
+		{name: "name", subAttr: "givenName", valueOf: func(p *Person) string { return p.Given }},
+		{name: "name", subAttr: "familyName", valueOf: func(p *Person) string { return p.Family }},
 	}
 }
 
-// email is the address under a label; it is always the primary one.
-func email(label string) attribute {
-	return attribute{name: "emails", label: label, sub: "value", of: func(p *Person) string { return p.UserName }}
+// emailAttr is the address under a label; it is always the primary one.
+func emailAttr(valueType string) attribute {
+	return attribute{name: "emails", valueType: valueType, subAttr: "value", valueOf: func(p *Person) string { return p.UserName }}
 }
 
-func formatted() attribute {
-	return attribute{name: "name", sub: "formatted", of: (*Person).DisplayName}
+func formattedNameAttr() attribute {
+	return attribute{name: "name", subAttr: "formatted", valueOf: (*Person).DisplayName}
 }
 
-func profile() []attribute {
+func profileAttrs() []attribute {
 	return []attribute{
-		{name: "title", of: func(p *Person) string { return p.Title }},
-		{name: "phoneNumbers", label: "work", sub: "value", of: func(p *Person) string { return p.Phone }},
-		{name: "phoneNumbers", label: "mobile", sub: "value", of: func(p *Person) string { return p.Mobile }},
+		{name: "title", valueOf: func(p *Person) string { return p.Title }},
+		{name: "phoneNumbers", valueType: "work", subAttr: "value", valueOf: func(p *Person) string { return p.Phone }},
+		{name: "phoneNumbers", valueType: "mobile", subAttr: "value", valueOf: func(p *Person) string { return p.Mobile }},
 	}
 }
 
-func locale() attribute {
-	return attribute{name: "locale", of: func(p *Person) string { return p.Locale }}
+func localeAttr() attribute {
+	return attribute{name: "locale", valueOf: func(p *Person) string { return p.Locale }}
 }
 
-func employment() []attribute {
+func employmentAttrs() []attribute {
 	return []attribute{
-		{schema: enterprise, name: "employeeNumber", of: func(p *Person) string { return p.EmployeeNumber }},
-		{schema: enterprise, name: "department", of: func(p *Person) string { return p.Department }},
+		{schema: enterpriseSchema, name: "employeeNumber", valueOf: func(p *Person) string { return p.EmployeeNumber }},
+		{schema: enterpriseSchema, name: "department", valueOf: func(p *Person) string { return p.Department }},
 	}
 }
 
-func manager() attribute {
-	return attribute{schema: enterprise, name: "manager", sub: "value", of: func(p *Person) string { return p.managerID }}
+func managerAttr() attribute {
+	return attribute{schema: enterpriseSchema, name: "manager", subAttr: "value", valueOf: func(p *Person) string { return p.managerID }}
 }
 
-// apply returns the values of a person.
-func apply(mapping []attribute, p *Person) values {
+// personValues returns the values of a person.
+func personValues(mapping []attribute, p *Person) values {
 	v := make(values, len(mapping))
 	for i := range mapping {
-		if value := mapping[i].of(p); value != "" {
+		if value := mapping[i].valueOf(p); value != "" {
 			v[mapping[i].path()] = value
 		}
 	}
 	return v
 }
 
-// observe returns the values that a server shows.
-func observe(mapping []attribute, r resource) values {
+// resourceValues returns the values that a server shows.
+func resourceValues(mapping []attribute, r resource) values {
 	v := make(values, len(mapping))
 	for i := range mapping {
 		if value := mapping[i].get(r); value != "" {
@@ -172,13 +172,13 @@ func observe(mapping []attribute, r resource) values {
 	return v
 }
 
-// changed returns the lines of the mapping whose values differ.
-func changed(mapping []attribute, is, was values) []attribute {
-	var lines []attribute
+// changedAttrs returns the lines of the mapping whose values differ.
+func changedAttrs(mapping []attribute, after, before values) []attribute {
+	var attrs []attribute
 	for _, a := range mapping {
-		if path := a.path(); is[path] != was[path] {
-			lines = append(lines, a)
+		if path := a.path(); after[path] != before[path] {
+			attrs = append(attrs, a)
 		}
 	}
-	return lines
+	return attrs
 }

@@ -5,45 +5,45 @@ import (
 	"slices"
 )
 
-// groupHabits are how a provider handles groups.
-type groupHabits struct {
-	find      lookup
-	create    func(groupState) request
-	filled    bool // a new group has its members from the start
-	read      bool // the group is read before it is changed
-	query     []parameter
-	update    func(groupChange) []request
-	chunk     int  // members in one request; 0: as many operations as the server takes in a Bulk
-	scattered bool // in incremental cycles each membership is a request of its own, all at once
-	survey    bool // every cycle begins with a walk through all groups
+// groupBehavior are how a provider handles groups.
+type groupBehavior struct {
+	find               lookup
+	create             func(groupState) request
+	createsWithMembers bool // a new group has its members from the start
+	readsFirst         bool // the group is read before it is changed
+	readQuery          []parameter
+	update             func(groupChange) []request
+	batchSize          int  // members in one request; 0: as many operations as the server takes in a Bulk
+	requestPerMember   bool // in incremental cycles each membership is a request of its own, all at once
+	listsAll           bool // every cycle begins with a walk through all groups
 }
 
-// ref is a user as a group's member.
-type ref struct{ id, name string }
+// memberRef is a user as a group's member.
+type memberRef struct{ id, name string }
 
 // groupState is a group as a provider wants it.
 type groupState struct {
 	name, externalID string
-	members          []ref
+	members          []memberRef
 }
 
 // groupChange is a group that has to be brought from what the provider believes to what it wants.
 type groupChange struct {
 	groupState
-	id          string
-	renamed     bool
-	join, leave []ref
-	chunk       int
+	id             string
+	renamed        bool
+	added, removed []memberRef
+	batchSize      int
 }
 
 func (c *groupChange) path() string { return groupPath(c.id) }
 
-func core(body resource) resource {
-	body["schemas"] = []string{coreGroup}
+func withGroupSchema(body resource) resource {
+	body["schemas"] = []string{groupSchema}
 	return body
 }
 
-func bare(refs []ref) []member {
+func membersWithID(refs []memberRef) []member {
 	members := []member{}
 	for _, r := range refs {
 		members = append(members, member{Value: r.id})
@@ -51,7 +51,7 @@ func bare(refs []ref) []member {
 	return members
 }
 
-func shown(refs []ref) []member {
+func membersWithDisplay(refs []memberRef) []member {
 	members := []member{}
 	for _, r := range refs {
 		members = append(members, member{Value: r.id, Display: r.name})
@@ -59,8 +59,8 @@ func shown(refs []ref) []member {
 	return members
 }
 
-// related refers to members by addresses relative to the base URL.
-func related(refs []ref) []member {
+// membersWithRef refers to members by addresses relative to the base URL.
+func membersWithRef(refs []memberRef) []member {
 	members := []member{}
 	for _, r := range refs {
 		members = append(members, member{Value: r.id, Ref: "Users/" + r.id})
@@ -68,170 +68,172 @@ func related(refs []ref) []member {
 	return members
 }
 
-func filtered(id string) string { return "members[value eq " + quote(id) + "]" }
+func memberFilterPath(id string) string { return "members[value eq " + quote(id) + "]" }
 
-func createEntra(g groupState) request {
-	return post(groups, resource{
-		"schemas":    []string{coreGroup, "http://schemas.microsoft.com/2006/11/ResourceManagement/ADSCIM/2.0/Group"},
+func createEntraGroup(g groupState) request {
+	return newPost(groupsPath, resource{
+		"schemas":    []string{groupSchema, "http://schemas.microsoft.com/2006/11/ResourceManagement/ADSCIM/2.0/Group"},
 		"externalId": g.externalID, "displayName": g.name, "meta": resource{"resourceType": "Group"}, "members": []member{},
 	})
 }
 
-func createEmpty(g groupState) request {
-	return post(groups, core(resource{"displayName": g.name, "members": []member{}}))
+func createEmptyGroup(g groupState) request {
+	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name, "members": []member{}}))
 }
 
-func createNamed(g groupState) request { return post(groups, core(resource{"displayName": g.name})) }
-
-func createIdentified(g groupState) request {
-	return post(groups, core(resource{"displayName": g.name, "externalId": g.externalID}))
+func createGroupWithName(g groupState) request {
+	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name}))
 }
 
-func createFilled(g groupState) request {
-	return post(groups, core(resource{"displayName": g.name, "externalId": g.externalID, "members": bare(g.members)}))
+func createGroupWithExternalID(g groupState) request {
+	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name, "externalId": g.externalID}))
 }
 
-func createRelated(g groupState) request {
-	return post(groups, core(resource{"displayName": g.name, "externalId": g.externalID, "members": related(g.members)}))
+func createGroupWithMembers(g groupState) request {
+	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name, "externalId": g.externalID, "members": membersWithID(g.members)}))
 }
 
-// nullRef is a member as Entra has it, with a reference that is null.
-type nullRef struct {
+func createGroupWithMemberRefs(g groupState) request {
+	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name, "externalId": g.externalID, "members": membersWithRef(g.members)}))
+}
+
+// entraMember is a member as Entra has it, with a reference that is null.
+type entraMember struct {
 	Ref   *string `json:"$ref"`
 	Value string  `json:"value"`
 }
 
-func nullRefs(refs []ref) []nullRef {
-	var members []nullRef
+func entraMembers(refs []memberRef) []entraMember {
+	var members []entraMember
 	for _, r := range refs {
-		members = append(members, nullRef{Value: r.id})
+		members = append(members, entraMember{Value: r.id})
 	}
 	return members
 }
 
-// updateEntra changes name and members by separate requests; it removes members by a list of values, which clears nothing.
-func updateEntra(c groupChange) []request {
-	var all []request
+// updateEntraGroup changes name and members by separate requests; it removes members by a list of values, which clears nothing.
+func updateEntraGroup(c groupChange) []request {
+	var requests []request
 	if c.renamed {
-		all = append(all, patch(c.path(), operation{"Replace", "displayName", c.name}))
+		requests = append(requests, newPatch(c.path(), operation{"Replace", "displayName", c.name}))
 	}
-	for some := range slices.Chunk(c.join, c.chunk) {
-		all = append(all, patch(c.path(), operation{"Add", "members", nullRefs(some)}))
+	for batch := range slices.Chunk(c.added, c.batchSize) {
+		requests = append(requests, newPatch(c.path(), operation{"Add", "members", entraMembers(batch)}))
 	}
-	for some := range slices.Chunk(c.leave, c.chunk) {
-		all = append(all, patch(c.path(), operation{"Remove", "members", nullRefs(some)}))
+	for batch := range slices.Chunk(c.removed, c.batchSize) {
+		requests = append(requests, newPatch(c.path(), operation{"Remove", "members", entraMembers(batch)}))
 	}
-	return all
+	return requests
 }
 
-func updateEntraCompliant(c groupChange) []request {
-	var all []request
+func updateEntraCompliantGroup(c groupChange) []request {
+	var requests []request
 	if c.renamed {
-		all = append(all, patch(c.path(), operation{Op: "replace", Value: resource{"displayName": c.name}}))
+		requests = append(requests, newPatch(c.path(), operation{Op: "replace", Value: resource{"displayName": c.name}}))
 	}
-	for some := range slices.Chunk(c.join, c.chunk) {
-		all = append(all, patch(c.path(), operation{"add", "members", nullRefs(some)}))
+	for batch := range slices.Chunk(c.added, c.batchSize) {
+		requests = append(requests, newPatch(c.path(), operation{"add", "members", entraMembers(batch)}))
 	}
-	return append(all, removals(&c, "remove", nil)...)
+	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
 
-// removals removes members by filtered paths, after what else is to be done in the first request.
-func removals(c *groupChange, op string, before []operation) []request {
-	var all []request
-	for some := range slices.Chunk(c.leave, c.chunk) {
+// removeMembersByFilter removes members by filtered paths, after what else is to be done in the first request.
+func removeMembersByFilter(c *groupChange, op string, before []operation) []request {
+	var requests []request
+	for batch := range slices.Chunk(c.removed, c.batchSize) {
 		ops := before
 		before = nil
-		for _, r := range some {
-			ops = append(ops, operation{Op: op, Path: filtered(r.id)})
+		for _, r := range batch {
+			ops = append(ops, operation{Op: op, Path: memberFilterPath(r.id)})
 		}
-		all = append(all, patch(c.path(), ops...))
+		requests = append(requests, newPatch(c.path(), ops...))
 	}
 	if before != nil {
-		all = append(all, patch(c.path(), before...))
+		requests = append(requests, newPatch(c.path(), before...))
 	}
-	return all
+	return requests
 }
 
 // updateOktaGroup is Group Push: the name goes along with every change, removals by filter and additions in one request.
 func updateOktaGroup(c groupChange) []request {
 	name := []operation{{Op: "replace", Value: resource{"id": c.id, "displayName": c.name}}}
-	all := removals(&c, "remove", name)
-	for i := 0; i < len(c.join); i += c.chunk {
-		add := operation{"add", "members", shown(c.join[i:min(i+c.chunk, len(c.join))])}
-		all = append(all, patch(c.path(), add))
+	requests := removeMembersByFilter(&c, "remove", name)
+	for i := 0; i < len(c.added); i += c.batchSize {
+		add := operation{"add", "members", membersWithDisplay(c.added[i:min(i+c.batchSize, len(c.added))])}
+		requests = append(requests, newPatch(c.path(), add))
 	}
-	return all
+	return requests
 }
 
-// updateOneLogin adds and removes in lower case; a new name is an operation of its own.
-func updateOneLogin(c groupChange) []request {
-	all := rename(&c)
-	for some := range slices.Chunk(c.join, c.chunk) {
-		all = append(all, patch(c.path(), operation{"add", "members", bare(some)}))
+// updateOneLoginGroup adds and removes in lower case; a new name is an operation of its own.
+func updateOneLoginGroup(c groupChange) []request {
+	requests := renameGroup(&c)
+	for batch := range slices.Chunk(c.added, c.batchSize) {
+		requests = append(requests, newPatch(c.path(), operation{"add", "members", membersWithID(batch)}))
 	}
-	return append(all, removals(&c, "remove", nil)...)
+	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
 
-// updateJumpCloud adds people who are in already once more, and removes by a list of values.
-func updateJumpCloud(c groupChange) []request {
-	all := rename(&c)
-	again := c.join
-	if len(again) > 0 && len(c.members) > 0 {
-		again = append([]ref{c.members[0]}, again...)
+// updateJumpCloudGroup adds people who are in already once more, and removes by a list of values.
+func updateJumpCloudGroup(c groupChange) []request {
+	requests := renameGroup(&c)
+	toAdd := c.added
+	if len(toAdd) > 0 && len(c.members) > 0 {
+		toAdd = append([]memberRef{c.members[0]}, toAdd...)
 	}
-	for some := range slices.Chunk(again, c.chunk) {
-		all = append(all, patch(c.path(), operation{"add", "members", bare(some)}))
+	for batch := range slices.Chunk(toAdd, c.batchSize) {
+		requests = append(requests, newPatch(c.path(), operation{"add", "members", membersWithID(batch)}))
 	}
-	for some := range slices.Chunk(c.leave, c.chunk) {
-		all = append(all, patch(c.path(), operation{"remove", "members", bare(some)}))
+	for batch := range slices.Chunk(c.removed, c.batchSize) {
+		requests = append(requests, newPatch(c.path(), operation{"remove", "members", membersWithID(batch)}))
 	}
-	return all
+	return requests
 }
 
-func rename(c *groupChange) []request {
+func renameGroup(c *groupChange) []request {
 	if !c.renamed {
 		return nil
 	}
-	return []request{patch(c.path(), operation{"replace", "displayName", c.name})}
+	return []request{newPatch(c.path(), operation{"replace", "displayName", c.name})}
 }
 
-// updateAuthentik has an operation for every member.
-func updateAuthentik(c groupChange) []request {
-	var all []request
+// updateAuthentikGroup has an operation for every member.
+func updateAuthentikGroup(c groupChange) []request {
+	var requests []request
 	if c.renamed {
-		named := core(resource{"id": c.id, "displayName": c.name, "externalId": c.externalID})
-		all = append(all, patch(c.path(), operation{Op: "replace", Value: named}))
+		group := withGroupSchema(resource{"id": c.id, "displayName": c.name, "externalId": c.externalID})
+		requests = append(requests, newPatch(c.path(), operation{Op: "replace", Value: group}))
 	}
 	var ops []operation
-	for _, r := range c.join {
-		ops = append(ops, operation{"add", "members", bare([]ref{r})})
+	for _, r := range c.added {
+		ops = append(ops, operation{"add", "members", membersWithID([]memberRef{r})})
 	}
-	for _, r := range c.leave {
-		ops = append(ops, operation{"remove", "members", bare([]ref{r})})
+	for _, r := range c.removed {
+		ops = append(ops, operation{"remove", "members", membersWithID([]memberRef{r})})
 	}
-	for some := range slices.Chunk(ops, c.chunk) {
-		all = append(all, patch(c.path(), some...))
+	for batch := range slices.Chunk(ops, c.batchSize) {
+		requests = append(requests, newPatch(c.path(), batch...))
 	}
-	return all
+	return requests
 }
 
 // updateKeycloakGroup replaces the members as a whole, and empties a group by removing them with a value of null.
 func updateKeycloakGroup(c groupChange) []request {
-	all := rename(&c)
+	requests := renameGroup(&c)
 	switch {
 	case len(c.members) > 0:
-		return append(all, patch(c.path(), operation{"replace", "members", related(c.members)}))
-	case len(c.leave) > 0:
-		return append(all, patch(c.path(), operation{"remove", "members", json.RawMessage("null")}))
+		return append(requests, newPatch(c.path(), operation{"replace", "members", membersWithRef(c.members)}))
+	case len(c.removed) > 0:
+		return append(requests, newPatch(c.path(), operation{"remove", "members", json.RawMessage("null")}))
 	}
-	return all
+	return requests
 }
 
 // replaceGroup sends the whole group.
 func replaceGroup(c groupChange) []request {
-	whole := core(resource{"id": c.id, "displayName": c.name, "members": shown(c.members)})
+	group := withGroupSchema(resource{"id": c.id, "displayName": c.name, "members": membersWithDisplay(c.members)})
 	if c.externalID != "" {
-		whole["externalId"] = c.externalID
+		group["externalId"] = c.externalID
 	}
-	return []request{put(c.path(), whole)}
+	return []request{newPut(c.path(), group)}
 }

@@ -20,5 +20,5 @@ var (
 	}
 	departments = []string{"Customer Care", "Engineering", "Finance", "HR & Payroll", "Legal", "Marketing", "R&D", "Sales", "Support"}
 	locales     = []string{"cs-CZ", "de-DE", "en-GB", "en-US", "es-ES", "fr-FR", "ja-JP", "pl-PL", "tr-TR"}
-	places      = []string{"Berlin", "Kraków", "Lagos", "Lima", "London", "New York", "Osaka", "São Paulo", "Sydney", "Zürich"}
+	cities      = []string{"Berlin", "Kraków", "Lagos", "Lima", "London", "New York", "Osaka", "São Paulo", "Sydney", "Zürich"}
 )

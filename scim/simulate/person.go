@@ -11,68 +11,68 @@ func (s *session) userTasks(withManager bool) []task {
 	var tasks []task
 	for key := range s.roster.People {
 		p, k := &s.roster.People[key], &s.people[key]
-		if p.Gone || k.id == "" && withManager || k.id != "" && maps.Equal(s.wanted(key, withManager), k.values) {
+		if p.Deleted || k.id == "" && withManager || k.id != "" && maps.Equal(s.desiredValues(key, withManager), k.values) {
 			continue
 		}
-		tasks = append(tasks, task{p.UserName, func(ctx context.Context) error { return s.provision(ctx, key, withManager) }})
+		tasks = append(tasks, task{p.UserName, func(ctx context.Context) error { return s.syncUser(ctx, key, withManager) }})
 	}
 	return tasks
 }
 
-// wanted is what the provider wants to see of a person. Without the manager, whose user another task may be making, it wants
+// desiredValues is what the provider wants to see of a person. Without the manager, whose user another task may be making, it wants
 // what is there.
-func (s *session) wanted(key int, withManager bool) values {
+func (s *session) desiredValues(key int, withManager bool) values {
 	p := s.roster.People[key]
-	switch line := manager(); {
+	switch attr := managerAttr(); {
 	case !withManager:
-		p.managerID = s.people[key].values[line.path()]
-	case p.Manager != nobody:
+		p.managerID = s.people[key].values[attr.path()]
+	case p.Manager != noManager:
 		p.managerID = s.people[p.Manager].id
 	}
-	return apply(s.Dialect.people.mapping, &p)
+	return personValues(s.Dialect.users.mapping, &p)
 }
 
-// provision makes, finds or changes one user.
-func (s *session) provision(ctx context.Context, key int, withManager bool) error {
-	h, k, name := &s.Dialect.people, &s.people[key], s.roster.People[key].UserName
+// syncUser makes, finds or changes one user.
+func (s *session) syncUser(ctx context.Context, key int, withManager bool) error {
+	h, k, name := &s.Dialect.users, &s.people[key], s.roster.People[key].UserName
 	if k.id == "" {
 		if err := s.createUser(ctx, key); err != nil {
 			return err
 		}
 	}
 	if h.read != readsNothing {
-		gone, err := s.reread(ctx, key)
+		missing, err := s.refreshUser(ctx, key)
 		if err != nil {
 			return err
 		}
-		if gone {
-			s.found.add(errGone.kind, name, errGone.detail)
-			*k = known{}
+		if missing {
+			s.findings.add(errNotFound.kind, name, errNotFound.detail)
+			*k = knownUser{}
 			return s.createUser(ctx, key)
 		}
 	}
-	u := userChange{habits: h, id: k.id, is: s.wanted(key, withManager), was: k.values}
-	if len(u.changed()) == 0 {
-		k.certain = true
+	u := userChange{behavior: h, id: k.id, after: s.desiredValues(key, withManager), before: k.values}
+	if len(u.changedAttrs()) == 0 {
+		k.confirmed = true
 		return nil
 	}
-	k.certain = false
-	err := s.send(ctx, h.update(u))
-	if errors.Is(err, errGone) {
-		s.found.add(errGone.kind, name, errGone.detail)
-		*k = known{}
+	k.confirmed = false
+	err := s.sendAll(ctx, h.update(u))
+	if errors.Is(err, errNotFound) {
+		s.findings.add(errNotFound.kind, name, errNotFound.detail)
+		*k = knownUser{}
 		return s.createUser(ctx, key)
 	}
 	if err != nil {
 		return err
 	}
-	k.values, k.certain = u.is, true
+	k.values, k.confirmed = u.after, true
 	return nil
 }
 
-// key is the value by which the provider finds a person again.
-func (s *session) key(p *Person) string {
-	if s.Dialect.people.find.by == "externalId" {
+// lookupKey is the value by which the provider finds a person again.
+func (s *session) lookupKey(p *Person) string {
+	if s.Dialect.users.find.attr == "externalId" {
 		return p.ExternalID
 	}
 	return p.UserName
@@ -80,106 +80,106 @@ func (s *session) key(p *Person) string {
 
 // createUser makes a user, or links one that is there. What is there is brought up to date by who calls.
 func (s *session) createUser(ctx context.Context, key int) error {
-	h, p, k := &s.Dialect.people, &s.roster.People[key], &s.people[key]
-	is := s.wanted(key, false)
-	r, made, err := s.make(ctx, &creation{
-		path: users, find: &h.find, key: s.key(p), request: post(users, h.whole(is)), surveys: h.survey, unsure: &k.unsure,
+	h, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
+	want := s.desiredValues(key, false)
+	r, created, err := s.findOrCreate(ctx, &createSpec{
+		path: usersPath, find: &h.find, key: s.lookupKey(p), request: newPost(usersPath, h.fullUser(want)), listsAll: h.listsAll, maybeCreated: &k.maybeCreated,
 	})
 	if err != nil {
 		return err
 	}
-	seen := observe(h.mapping, r)
-	if made && text(r, "userName") != "" {
-		s.compare(p.UserName, "the answer to POST", is, seen)
+	got := resourceValues(h.mapping, r)
+	if created && stringAttr(r, "userName") != "" {
+		s.reportMismatches(p.UserName, "the answer to POST", want, got)
 	}
-	if made {
-		seen = is
+	if created {
+		got = want
 	}
-	if id := text(r, "id"); id == k.former {
-		s.found.add(Extra, p.UserName, "was deleted, and is there again under the same id")
+	if id := stringAttr(r, "id"); id == k.deletedID {
+		s.findings.add(KindExtra, p.UserName, "was deleted, and is there again under the same id")
 	}
-	*k = known{id: text(r, "id"), values: seen, certain: made}
+	*k = knownUser{id: stringAttr(r, "id"), values: got, confirmed: created}
 	return nil
 }
 
-// compare notes every attribute that is not as it should be.
-func (s *session) compare(object, where string, is, seen values) {
-	for _, a := range changed(s.Dialect.people.mapping, is, seen) {
-		s.found.add(Differs, object, a.path()+" is "+quote(seen[a.path()])+" in "+where+", not "+quote(is[a.path()]))
+// reportMismatches notes every attribute that is not as it should be.
+func (s *session) reportMismatches(object, source string, want, got values) {
+	for _, a := range changedAttrs(s.Dialect.users.mapping, want, got) {
+		s.findings.add(KindMismatch, object, a.path()+" is "+quote(got[a.path()])+" in "+source+", not "+quote(want[a.path()]))
 	}
 }
 
-// reread reads a user as the provider does before it changes it, and believes what it sees; but what it was sure of must be
+// refreshUser reads a user as the provider does before it changes it, and believes what it sees; but what it was sure of must be
 // what it sees.
-func (s *session) reread(ctx context.Context, key int) (gone bool, err error) {
-	h, p, k := &s.Dialect.people, &s.roster.People[key], &s.people[key]
+func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err error) {
+	h, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	var r resource
 	if h.read == readsByLookup {
 		// The name that this goes by may be about to change, the external id never does.
-		r, err = s.look(ctx, &creation{path: users, find: &h.find, key: s.key(p)})
-		gone = err == nil && r == nil
+		r, err = s.findResource(ctx, &createSpec{path: usersPath, find: &h.find, key: s.lookupKey(p)})
+		missing = err == nil && r == nil
 	} else {
-		r, gone, err = s.fetch(ctx, get(userPath(k.id)))
+		r, missing, err = s.getIfExists(ctx, newGet(userPath(k.id)))
 	}
-	if err != nil || gone {
-		return gone, err
+	if err != nil || missing {
+		return missing, err
 	}
-	seen := observe(h.mapping, r)
-	if k.certain {
-		s.compare(p.UserName, "a read before a change", k.values, seen)
+	got := resourceValues(h.mapping, r)
+	if k.confirmed {
+		s.reportMismatches(p.UserName, "a read before a change", k.values, got)
 	}
-	k.values = seen
+	k.values = got
 	return false, nil
 }
 
-// fetch reads one resource that may be gone.
-func (s *session) fetch(ctx context.Context, r request) (_ resource, gone bool, err error) {
-	a, err := s.wire.send(ctx, r)
+// getIfExists reads one resource that may be gone.
+func (s *session) getIfExists(ctx context.Context, r request) (_ resource, missing bool, err error) {
+	resp, err := s.client.send(ctx, r)
 	switch {
 	case err != nil:
 		return nil, false, err
-	case a.status == 404:
+	case resp.status == 404:
 		return nil, true, nil
-	case !a.ok():
-		return nil, false, refused(&r, &a)
+	case !resp.ok():
+		return nil, false, newRejectionError(&r, &resp)
 	}
-	body, err := a.resource()
+	body, err := resp.resource()
 	return body, false, err
 }
 
-// deletions are the users who are to be deleted.
-func (s *session) deletions() []task {
+// deletionTasks are the users who are to be deleted.
+func (s *session) deletionTasks() []task {
 	var tasks []task
 	for key := range s.roster.People {
 		p, k := &s.roster.People[key], &s.people[key]
-		if !p.Gone || k.id == "" {
+		if !p.Deleted || k.id == "" {
 			continue
 		}
 		tasks = append(tasks, task{p.UserName, func(ctx context.Context) error { return s.deleteUser(ctx, key) }})
 	}
 	// Who is deleted is out of all groups, without another word.
 	for key := range s.teams {
-		maps.DeleteFunc(s.teams[key].members, func(m int, _ bool) bool { return s.roster.People[m].Gone })
+		maps.DeleteFunc(s.teams[key].members, func(m int, _ bool) bool { return s.roster.People[m].Deleted })
 	}
 	return tasks
 }
 
 func (s *session) deleteUser(ctx context.Context, key int) error {
-	h, p, k := &s.Dialect.people, &s.roster.People[key], &s.people[key]
+	h, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	if h.read == readsByLookup {
-		r, err := s.look(ctx, &creation{path: users, find: &h.find, key: s.key(p)})
+		r, err := s.findResource(ctx, &createSpec{path: usersPath, find: &h.find, key: s.lookupKey(p)})
 		if err != nil {
 			return err
 		}
-		if r == nil && k.certain {
-			return errGone
+		if r == nil && k.confirmed {
+			return errNotFound
 		}
 	}
-	certain := k.certain
-	k.certain = false
-	if err := s.erase(ctx, userPath(k.id), certain); err != nil {
+	confirmed := k.confirmed
+	k.confirmed = false
+	if err := s.deleteResource(ctx, userPath(k.id), confirmed); err != nil {
 		return err
 	}
-	*k = known{former: k.id}
+	*k = knownUser{deletedID: k.id}
 	return nil
 }

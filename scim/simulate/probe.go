@@ -5,106 +5,110 @@ import (
 	"net/http"
 )
 
-// trial is one request of a provider's connection test. made holds the ids of what earlier trials made.
-type trial struct {
-	request func(made map[string]string) request
-	want    []int
-	empty   bool   // the answer is a list without entries, with all its figures
-	keep    string // name under which the id in the answer is kept
+// probeStep is one request of a provider's connection test. made holds the ids of what earlier trials made.
+type probeStep struct {
+	request    func(ids map[string]string) request
+	wantStatus []int
+	wantEmpty  bool   // the answer is a list without entries, with all its figures
+	saveIDAs   string // name under which the id in the answer is kept
 }
 
-// asks is a trial that reads and expects success.
-func asks(r request) trial {
-	return trial{request: func(map[string]string) request { return r }, want: []int{http.StatusOK}}
+// expectOK is a trial that reads and expects success.
+func expectOK(r request) probeStep {
+	return probeStep{request: func(map[string]string) request { return r }, wantStatus: []int{http.StatusOK}}
 }
 
-// findsNone is a trial that looks something up that cannot be there.
-func findsNone(r request) trial {
-	t := asks(r)
-	t.empty = true
+// expectEmptyList is a trial that looks something up that cannot be there.
+func expectEmptyList(r request) probeStep {
+	t := expectOK(r)
+	t.wantEmpty = true
 	return t
 }
 
-// absent is a name that nothing has.
-func absent(domain string) string { return "nobody-has-this-name@probe." + domain }
+// unusedUserName is a name that nothing has.
+func unusedUserName(domain string) string { return "nobody-has-this-name@probe." + domain }
 
-func probeEntra(domain string) []trial {
-	guid := guid(1, len(domain))
-	return []trial{
-		findsNone(get(users, eq("userName", "AzureAD_Test-"+guid))),
-		findsNone(get(groups, parameter{"excludedAttributes", "members"}, eq("displayName", "AzureAD_Test-"+guid))),
-		asks(get("/Schemas")),
+func probeEntra(domain string) []probeStep {
+	guid := guidExternalID(1, len(domain))
+	return []probeStep{
+		expectEmptyList(newGet(usersPath, eqFilter("userName", "AzureAD_Test-"+guid))),
+		expectEmptyList(newGet(groupsPath, parameter{"excludedAttributes", "members"}, eqFilter("displayName", "AzureAD_Test-"+guid))),
+		expectOK(newGet("/Schemas")),
 	}
 }
 
-func probeOkta(domain string) []trial {
-	return []trial{
-		findsNone(get(users, append([]parameter{eq("userName", absent(domain))}, page(1, 100)...)...)),
-		asks(get(users, page(1, 100)...)),
-		asks(get(groups, page(1, 100)...)),
+func probeOkta(domain string) []probeStep {
+	return []probeStep{
+		expectEmptyList(newGet(usersPath, append([]parameter{eqFilter("userName", unusedUserName(domain))}, pageParams(1, 100)...)...)),
+		expectOK(newGet(usersPath, pageParams(1, 100)...)),
+		expectOK(newGet(groupsPath, pageParams(1, 100)...)),
 	}
 }
 
-func probeOneLogin(domain string) []trial {
-	r := get(users, eq("userName", absent(domain)))
+func probeOneLogin(domain string) []probeStep {
+	r := newGet(usersPath, eqFilter("userName", unusedUserName(domain)))
 	r.suffix = "&"
-	return []trial{findsNone(r), asks(get(groups))}
+	return []probeStep{expectEmptyList(r), expectOK(newGet(groupsPath))}
 }
 
-// probeGroup is the name of the group that a connection test makes.
-func probeGroup(domain string) string { return "Connection test of " + domain }
+// probeGroupName is the name of the group that a connection test makes.
+func probeGroupName(domain string) string { return "Connection test of " + domain }
 
 // probeJumpCloud makes, changes and deletes a user and a group, like its "Test Connection" button.
-func probeJumpCloud(domain string) []trial {
+func probeJumpCloud(domain string) []probeStep {
 	name := fmt.Sprintf("jumpcloud-test@probe.%s", domain)
 	user := func(given string, active bool) resource {
 		return resource{
-			"schemas": []string{coreUser}, "userName": name, "externalId": "jc-test",
+			"schemas": []string{userSchema}, "userName": name, "externalId": "jc-test",
 			"name":   resource{"givenName": given, "familyName": "User"},
 			"emails": []resource{{"value": name, "type": "work", "primary": true}}, "active": active,
 		}
 	}
 	group := func(members ...member) resource {
-		return core(resource{"displayName": probeGroup(domain), "members": append([]member{}, members...)})
+		return withGroupSchema(resource{"displayName": probeGroupName(domain), "members": append([]member{}, members...)})
 	}
-	done := []int{http.StatusOK, http.StatusNoContent}
-	return []trial{
-		asks(get(users)),
-		asks(get(groups)),
-		findsNone(get(users, eq("userName", name))),
-		{keep: "user", want: []int{http.StatusCreated}, request: func(map[string]string) request {
-			return post(users, user("Test", true))
+	deleteStatuses := []int{http.StatusOK, http.StatusNoContent}
+	return []probeStep{
+		expectOK(newGet(usersPath)),
+		expectOK(newGet(groupsPath)),
+		expectEmptyList(newGet(usersPath, eqFilter("userName", name))),
+		{saveIDAs: "user", wantStatus: []int{http.StatusCreated}, request: func(map[string]string) request {
+			return newPost(usersPath, user("Test", true))
 		}},
-		{want: []int{http.StatusOK}, request: func(made map[string]string) request {
-			return put(userPath(made["user"]), user("Test2", true))
+		{wantStatus: []int{http.StatusOK}, request: func(ids map[string]string) request {
+			return newPut(userPath(ids["user"]), user("Test2", true))
 		}},
-		{keep: "group", want: []int{http.StatusCreated}, request: func(map[string]string) request {
-			return post(groups, group())
+		{saveIDAs: "group", wantStatus: []int{http.StatusCreated}, request: func(map[string]string) request {
+			return newPost(groupsPath, group())
 		}},
-		{want: []int{http.StatusOK}, request: func(made map[string]string) request {
-			return put(groupPath(made["group"]), group(member{Value: made["user"]}))
+		{wantStatus: []int{http.StatusOK}, request: func(ids map[string]string) request {
+			return newPut(groupPath(ids["group"]), group(member{Value: ids["user"]}))
 		}},
-		{want: []int{http.StatusOK}, request: func(made map[string]string) request {
-			return put(userPath(made["user"]), user("Test2", false))
+		{wantStatus: []int{http.StatusOK}, request: func(ids map[string]string) request {
+			return newPut(userPath(ids["user"]), user("Test2", false))
 		}},
-		{want: done, request: func(made map[string]string) request { return remove(groupPath(made["group"])) }},
-		{want: done, request: func(made map[string]string) request { return remove(userPath(made["user"])) }},
+		{wantStatus: deleteStatuses, request: func(ids map[string]string) request { return newDelete(groupPath(ids["group"])) }},
+		{wantStatus: deleteStatuses, request: func(ids map[string]string) request { return newDelete(userPath(ids["user"])) }},
 	}
 }
 
-func probeAuth0(domain string) []trial {
-	return []trial{findsNone(get(users, eq("externalId", "auth0|"+absent(domain))))}
+func probeAuth0(domain string) []probeStep {
+	return []probeStep{expectEmptyList(newGet(usersPath, eqFilter("externalId", "auth0|"+unusedUserName(domain))))}
 }
 
-func probeGoogle(string) []trial { return []trial{asks(get(users, parameter{"count", "1"}))} }
-
-func probeConfiguration(string) []trial { return []trial{asks(get("/ServiceProviderConfig"))} }
-
-func probePing(domain string) []trial {
-	r := get(users, parameter{"filter", "userName Eq " + quote(absent(domain))})
-	return []trial{findsNone(r)}
+func probeGoogle(string) []probeStep {
+	return []probeStep{expectOK(newGet(usersPath, parameter{"count", "1"}))}
 }
 
-func probePocketID(string) []trial {
-	return []trial{asks(get(users, page(1, 1000)...)), asks(get(groups, page(1, 1000)...))}
+func probeServiceProviderConfig(string) []probeStep {
+	return []probeStep{expectOK(newGet("/ServiceProviderConfig"))}
+}
+
+func probePing(domain string) []probeStep {
+	r := newGet(usersPath, parameter{"filter", "userName Eq " + quote(unusedUserName(domain))})
+	return []probeStep{expectEmptyList(r)}
+}
+
+func probePocketID(string) []probeStep {
+	return []probeStep{expectOK(newGet(usersPath, pageParams(1, 1000)...)), expectOK(newGet(groupsPath, pageParams(1, 1000)...))}
 }

@@ -9,13 +9,13 @@ import (
 
 // Kinds of differences.
 const (
-	Lost    = "lost"    // what was acknowledged is not there
-	Doubled = "doubled" // one object is there more than once
-	Extra   = "extra"   // what was deleted, or never made, is there
-	Differs = "differs" // a value or a membership is not as it was written
-	Refused = "refused" // the server answered a proper request with an error that does not go away
-	Failed  = "failed"  // the server could not be brought to do it, however often it was tried
-	Answer  = "answer"  // an answer that is not as RFC 7644 has it
+	KindLost        = "lost"    // what was acknowledged is not there
+	KindDuplicate   = "doubled" // one object is there more than once
+	KindExtra       = "extra"   // what was deleted, or never made, is there
+	KindMismatch    = "differs" // a value or a membership is not as it was written
+	KindRejected    = "refused" // the server answered a proper request with an error that does not go away
+	KindFailed      = "failed"  // the server could not be brought to do it, however often it was tried
+	KindBadResponse = "answer"  // an answer that is not as RFC 7644 has it
 )
 
 // Difference is one way in which the server's directory, or an answer, is not what the provider believes.
@@ -54,8 +54,8 @@ type Report struct {
 	CleanedUp         bool          `json:"cleaned_up"`
 }
 
-// Tell counts the differences of some kinds.
-func (r *Report) Tell(kinds ...string) int {
+// CountDifferences counts the differences of some kinds.
+func (r *Report) CountDifferences(kinds ...string) int {
 	n := 0
 	for _, d := range r.Differences {
 		if slices.Contains(kinds, d.Kind) {

@@ -33,34 +33,34 @@ type member struct {
 }
 
 const (
-	users  = "/Users"
-	groups = "/Groups"
+	usersPath  = "/Users"
+	groupsPath = "/Groups"
 )
 
-func get(path string, query ...parameter) request {
+func newGet(path string, query ...parameter) request {
 	return request{method: http.MethodGet, path: path, query: query}
 }
 
-func post(path string, body any) request {
+func newPost(path string, body any) request {
 	return request{method: http.MethodPost, path: path, body: body}
 }
 
-func put(path string, body any) request {
+func newPut(path string, body any) request {
 	return request{method: http.MethodPut, path: path, body: body}
 }
 
-func patch(path string, operations ...operation) request {
+func newPatch(path string, operations ...operation) request {
 	return request{method: http.MethodPatch, path: path, body: struct {
 		Schemas    []string    `json:"schemas"`
 		Operations []operation `json:"Operations"`
-	}{[]string{patchOp}, operations}}
+	}{[]string{patchOpSchema}, operations}}
 }
 
-func remove(path string) request { return request{method: http.MethodDelete, path: path} }
+func newDelete(path string) request { return request{method: http.MethodDelete, path: path} }
 
 // userPath and groupPath name one resource.
-func userPath(id string) string  { return users + "/" + url.PathEscape(id) }
-func groupPath(id string) string { return groups + "/" + url.PathEscape(id) }
+func userPath(id string) string  { return usersPath + "/" + url.PathEscape(id) }
+func groupPath(id string) string { return groupsPath + "/" + url.PathEscape(id) }
 
 // String is how people recognize a request, with its question but without what it carries.
 func (r *request) String() string {
@@ -71,14 +71,14 @@ func (r *request) String() string {
 	return s
 }
 
-// target is path and query as they go over the wire. Blanks become "+" or "%20".
-func (r *request) target(plus bool) string {
+// requestURI is path and query as they go over the wire. Blanks become "+" or "%20".
+func (r *request) requestURI(spaceAsPlus bool) string {
 	var b strings.Builder
 	b.WriteString(r.path)
 	for i, p := range r.query {
 		b.WriteByte("?&"[min(i, 1)])
 		value := url.QueryEscape(p.value)
-		if !plus {
+		if !spaceAsPlus {
 			value = strings.ReplaceAll(value, "+", "%20")
 		}
 		b.WriteString(p.name + "=" + value)
@@ -92,12 +92,12 @@ func quote(value string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(value) + `"`
 }
 
-// eq is the filter that looks one value up.
-func eq(attribute, value string) parameter {
+// eqFilter is the filter that looks one value up.
+func eqFilter(attribute, value string) parameter {
 	return parameter{"filter", attribute + " eq " + quote(value)}
 }
 
-// page is the question for a page of a list.
-func page(start, count int) []parameter {
+// pageParams is the question for a page of a list.
+func pageParams(start, count int) []parameter {
 	return []parameter{{"startIndex", fmt.Sprint(start)}, {"count", fmt.Sprint(count)}}
 }

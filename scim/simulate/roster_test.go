@@ -7,29 +7,29 @@ import (
 	"testing"
 )
 
-func planOf(d Dialect, seed uint64, people, teams int) plan {
+func newTestPlan(d Dialect, seed uint64, people, teams int) plan {
 	return plan{
-		seed: seed, people: people, teams: teams, domain: "x.example", mark: "(x)", externalID: d.people.externalID,
-		deletes: !d.people.keeps, clears: d.people.clears,
+		seed: seed, people: people, teams: teams, domain: "x.example", groupSuffix: "(x)", externalID: d.users.externalID,
+		deletes: !d.users.neverDeletes, clears: d.users.clears,
 	}
 }
 
-func TestRoster_sameSeedSameDirectory(t *testing.T) {
-	p := planOf(entra(), 7, 120, 12)
-	one, other := p.first(), p.first()
+func TestRoster_isDeterministic(t *testing.T) {
+	p := newTestPlan(entra(), 7, 120, 12)
+	one, other := p.initialRoster(), p.initialRoster()
 	for cycle := range 4 {
 		if !reflect.DeepEqual(one, other) {
 			t.Fatalf("two rosters of one seed differ in cycle %d", cycle)
 		}
 		before := one.clone()
-		next := p.next(one, cycle+1)
+		next := p.nextRoster(one, cycle+1)
 		if !reflect.DeepEqual(one, before) {
 			t.Fatalf("cycle %d changed the roster that it started from", cycle+1)
 		}
-		one, other = next, p.next(other, cycle+1)
+		one, other = next, p.nextRoster(other, cycle+1)
 	}
-	q := planOf(entra(), 8, 120, 12)
-	if reflect.DeepEqual(p.first(), q.first()) {
+	q := newTestPlan(entra(), 8, 120, 12)
+	if reflect.DeepEqual(p.initialRoster(), q.initialRoster()) {
 		t.Error("another seed made the same directory")
 	}
 }
@@ -39,11 +39,11 @@ func TestRoster_isConsistent(t *testing.T) {
 		for _, size := range []struct{ people, teams int }{{1, 0}, {1, 1}, {2, 3}, {50, 5}, {400, 40}} {
 			for seed := range uint64(5) {
 				t.Run(fmt.Sprintf("%s/%d/%d/%d", d.Name, size.people, size.teams, seed), func(t *testing.T) {
-					p := planOf(d, seed, size.people, size.teams)
-					r := p.first()
+					p := newTestPlan(d, seed, size.people, size.teams)
+					r := p.initialRoster()
 					for cycle := range 6 {
 						checkRoster(t, &p, &r)
-						r = p.next(r, cycle+1)
+						r = p.nextRoster(r, cycle+1)
 					}
 				})
 			}
@@ -56,24 +56,24 @@ func checkRoster(t *testing.T, p *plan, r *Roster) {
 	names, ids := make(map[string]bool), make(map[string]bool)
 	for i := range r.People {
 		n := &r.People[i]
-		if n.Gone && !p.deletes {
+		if n.Deleted && !p.deletes {
 			t.Fatalf("%s is deleted, but this provider deletes nobody", n.UserName)
 		}
-		if n.Gone {
+		if n.Deleted {
 			continue
 		}
 		if key := strings.ToLower(n.UserName); names[key] || ids[n.ExternalID] {
 			t.Fatalf("%s is there twice", n.UserName)
 		}
 		names[strings.ToLower(n.UserName)], ids[n.ExternalID] = true, true
-		if n.Manager != nobody && (n.Manager == i || r.People[n.Manager].Gone) {
+		if n.Manager != noManager && (n.Manager == i || r.People[n.Manager].Deleted) {
 			t.Fatalf("%s reports to %d, who is gone or the same person", n.UserName, n.Manager)
 		}
 	}
 	teams := make(map[string]bool)
 	for i := range r.Teams {
 		team := &r.Teams[i]
-		if team.Gone {
+		if team.Deleted {
 			continue
 		}
 		if teams[team.Name] {
@@ -81,52 +81,52 @@ func checkRoster(t *testing.T, p *plan, r *Roster) {
 		}
 		teams[team.Name] = true
 		for m := range team.Members {
-			if r.People[m].Gone {
+			if r.People[m].Deleted {
 				t.Fatalf("team %s has a member who is gone", team.Name)
 			}
 		}
 	}
 }
 
-func TestRoster_everythingHappens(t *testing.T) {
-	p := planOf(entra(), 3, 200, 30)
-	was := p.first()
-	happened := make(map[string]int)
+func TestRoster_generatesEveryKindOfChange(t *testing.T) {
+	p := newTestPlan(entra(), 3, 200, 30)
+	before := p.initialRoster()
+	counts := make(map[string]int)
 	for cycle := range 3 {
-		is := p.next(was, cycle+1)
-		happened["hired"] += len(is.People) - len(was.People)
-		happened["founded"] += len(is.Teams) - len(was.Teams)
-		for i := range was.People {
-			a, b := &was.People[i], &is.People[i]
-			for what, did := range map[string]bool{
+		after := p.nextRoster(before, cycle+1)
+		counts["hired"] += len(after.People) - len(before.People)
+		counts["founded"] += len(after.Teams) - len(before.Teams)
+		for i := range before.People {
+			a, b := &before.People[i], &after.People[i]
+			for kind, occurred := range map[string]bool{
 				"renamed": a.UserName != b.UserName, "promoted": a.Title != b.Title, "suspended": a.Active && !b.Active,
-				"restored": !a.Active && b.Active && !a.Gone, "deleted": !a.Gone && b.Gone, "came back": a.Gone && !b.Gone,
+				"restored": !a.Active && b.Active && !a.Deleted, "deleted": !a.Deleted && b.Deleted, "came back": a.Deleted && !b.Deleted,
 				"moved": a.Manager != b.Manager,
 			} {
-				if did {
-					happened[what]++
+				if occurred {
+					counts[kind]++
 				}
 			}
 		}
-		for i := range was.Teams {
-			a, b := &was.Teams[i], &is.Teams[i]
-			for what, did := range map[string]bool{
-				"team renamed": a.Name != b.Name, "dissolved": !a.Gone && b.Gone,
-				"joined": len(without(b.Members, a.Members)) > 0, "left": !b.Gone && len(without(a.Members, b.Members)) > 0,
+		for i := range before.Teams {
+			a, b := &before.Teams[i], &after.Teams[i]
+			for kind, occurred := range map[string]bool{
+				"team renamed": a.Name != b.Name, "dissolved": !a.Deleted && b.Deleted,
+				"joined": len(setDifference(b.Members, a.Members)) > 0, "left": !b.Deleted && len(setDifference(a.Members, b.Members)) > 0,
 			} {
-				if did {
-					happened[what]++
+				if occurred {
+					counts[kind]++
 				}
 			}
 		}
-		was = is
+		before = after
 	}
-	for _, what := range []string{
+	for _, kind := range []string{
 		"hired", "founded", "renamed", "promoted", "suspended", "restored", "deleted", "came back", "moved", "team renamed",
 		"dissolved", "joined", "left",
 	} {
-		if happened[what] == 0 {
-			t.Errorf("nothing was %s in three cycles", what)
+		if counts[kind] == 0 {
+			t.Errorf("nothing was %s in three cycles", kind)
 		}
 	}
 }

@@ -39,33 +39,33 @@ type Progress struct {
 // session is one run.
 type session struct {
 	Config
-	plan   plan
-	wire   *wire
-	found  findings
-	report *Report
+	plan     plan
+	client   *scimClient
+	findings findings
+	report   *Report
 
-	roster           Roster
-	people           []known     // by key
-	teams            []knownTeam // by key
-	chunk            int         // members in one request to change a group
-	connected, began bool        // the connection test passed; the initial cycle is over
+	roster                 Roster
+	people                 []knownUser // by key
+	teams                  []knownTeam // by key
+	batchSize              int         // members in one request to change a group
+	connected, incremental bool        // the connection test passed; the initial cycle is over
 }
 
-// known is what the provider believes about a person's user. One task at a time uses it.
-type known struct {
-	id      string
-	values  values
-	certain bool   // the server said so, and nothing is under way
-	unsure  bool   // a create was cut off
-	former  string // the id of the user that was deleted, for people who may come back
+// knownUser is what the provider believes about a person's user. One task at a time uses it.
+type knownUser struct {
+	id           string
+	values       values
+	confirmed    bool   // the server said so, and nothing is under way
+	maybeCreated bool   // a create was cut off
+	deletedID    string // the id of the user that was deleted, for people who may come back
 }
 
 // knownTeam is what the provider believes about a team's group.
 type knownTeam struct {
-	id, name string
-	members  map[int]bool
-	certain  bool
-	unsure   bool
+	id, name     string
+	members      map[int]bool
+	confirmed    bool
+	maybeCreated bool
 }
 
 const defaultMaxWait = 15 * time.Second
@@ -78,12 +78,12 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 	if err != nil {
 		return &Report{}, err
 	}
-	began := time.Now()
+	start := time.Now()
 	err = s.run(ctx)
-	s.report.Duration = time.Since(began)
-	s.wire.tally.fill(s.report)
+	s.report.Duration = time.Since(start)
+	s.client.stats.fillReport(s.report)
 	s.report.RequestsPerSecond = float64(s.report.Requests) / s.report.Duration.Seconds()
-	s.report.Differences = s.found.sorted()
+	s.report.Differences = s.findings.sorted()
 	s.report.Equal = err == nil && len(s.report.Differences) == 0
 	return s.report, err
 }
@@ -96,10 +96,10 @@ func newSession(c Config) (*session, error) {
 	if c.Users < 1 || c.Groups < 0 || c.Cycles < 0 || c.Rate < 0 || c.Concurrency < 0 {
 		return nil, errors.New("there must be at least one user, and no number below zero")
 	}
-	if c.Dialect.probe == nil {
+	if c.Dialect.connectionTest == nil {
 		return nil, errors.New("no dialect")
 	}
-	if !c.Dialect.Groups() {
+	if !c.Dialect.SupportsGroups() {
 		c.Groups = 0
 	}
 	if c.Concurrency == 0 {
@@ -109,7 +109,7 @@ func newSession(c Config) (*session, error) {
 		c.MaxWait = defaultMaxWait
 	}
 	if c.Client == nil {
-		c.Client = newClient(c.Concurrency)
+		c.Client = newHTTPClient(c.Concurrency)
 	}
 	if c.Progress == nil {
 		c.Progress = func(Progress) {}
@@ -120,19 +120,19 @@ func newSession(c Config) (*session, error) {
 	return &session{
 		Config: c,
 		plan: plan{
-			seed: c.Seed, people: c.Users, teams: c.Groups, domain: name + ".simulated.example", mark: "(" + name + ")",
-			externalID: c.Dialect.people.externalID, deletes: !c.Dialect.people.keeps, clears: c.Dialect.people.clears,
+			seed: c.Seed, people: c.Users, teams: c.Groups, domain: name + ".simulated.example", groupSuffix: "(" + name + ")",
+			externalID: c.Dialect.users.externalID, deletes: !c.Dialect.users.neverDeletes, clears: c.Dialect.users.clears,
 		},
-		wire: &wire{
-			manner: c.Dialect.manner, base: c.Base, token: c.Token, client: c.Client, slots: make(chan struct{}, c.Concurrency),
-			pace: newPace(c.Rate), maxWait: c.MaxWait, tally: &tally{counts: make(map[counter]int)},
+		client: &scimClient{
+			httpBehavior: c.Dialect.httpBehavior, base: c.Base, token: c.Token, httpClient: c.Client, slots: make(chan struct{}, c.Concurrency),
+			limiter: newRateLimiter(c.Rate), maxWait: c.MaxWait, stats: &requestStats{counts: make(map[countKey]int)},
 		},
 		report: &Report{Dialect: c.Dialect.Name, Base: c.Base, Seed: c.Seed, Cycles: c.Cycles},
 	}, nil
 }
 
-// newClient keeps as many connections as there are requests under way, and keeps the token from other hosts.
-func newClient(concurrency int) *http.Client {
+// newHTTPClient keeps as many connections as there are requests under way, and keeps the token from other hosts.
+func newHTTPClient(concurrency int) *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConns, transport.MaxIdleConnsPerHost = concurrency+1, concurrency+1
 	return &http.Client{
@@ -142,21 +142,21 @@ func newClient(concurrency int) *http.Client {
 }
 
 func (s *session) run(ctx context.Context) error {
-	if err := s.connect(ctx); err != nil {
+	if err := s.testConnection(ctx); err != nil {
 		return fmt.Errorf("test connection: %w", err)
 	}
 	s.connected = true
-	if err := s.sweep(ctx, "left from before"); err != nil {
+	if err := s.deleteSimulated(ctx, "left from before"); err != nil {
 		return err
 	}
-	s.roster = s.plan.first()
-	if err := s.cycle(ctx, "initial"); err != nil {
+	s.roster = s.plan.initialRoster()
+	if err := s.runCycle(ctx, "initial"); err != nil {
 		return err
 	}
-	s.began = true
+	s.incremental = true
 	for n := range s.Cycles {
-		s.roster = s.plan.next(s.roster, n+1)
-		if err := s.cycle(ctx, fmt.Sprintf("cycle %d", n+1)); err != nil {
+		s.roster = s.plan.nextRoster(s.roster, n+1)
+		if err := s.runCycle(ctx, fmt.Sprintf("cycle %d", n+1)); err != nil {
 			return err
 		}
 	}
@@ -167,26 +167,26 @@ func (s *session) run(ctx context.Context) error {
 		return nil
 	}
 	s.report.CleanedUp = true
-	return s.sweep(ctx, "clean up")
+	return s.deleteSimulated(ctx, "clean up")
 }
 
-// cycle brings the server to the roster: users before groups before memberships, and managers when all users have ids.
-func (s *session) cycle(ctx context.Context, name string) error {
-	s.people = append(s.people, make([]known, len(s.roster.People)-len(s.people))...)
+// runCycle brings the server to the roster: users before groups before memberships, and managers when all users have ids.
+func (s *session) runCycle(ctx context.Context, name string) error {
+	s.people = append(s.people, make([]knownUser, len(s.roster.People)-len(s.people))...)
 	s.teams = append(s.teams, make([]knownTeam, len(s.roster.Teams)-len(s.teams))...)
 	steps := []struct {
 		name  string
 		tasks func() []task
 	}{
-		{"survey", s.surveys},
+		{"survey", s.listingTasks},
 		{"users", func() []task { return s.userTasks(false) }},
 		{"managers", func() []task { return s.userTasks(true) }},
-		{"deletions", s.deletions},
+		{"deletions", s.deletionTasks},
 		{"groups", s.groupTasks},
 		{"memberships", s.membershipTasks},
 	}
 	for _, step := range steps {
-		if err := s.phase(ctx, name+": "+step.name, step.tasks()); err != nil {
+		if err := s.runPhase(ctx, name+": "+step.name, step.tasks()); err != nil {
 			return err
 		}
 	}

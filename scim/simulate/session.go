@@ -11,217 +11,217 @@ import (
 	"strings"
 )
 
-func statusText(a *answer) string {
-	s := strconv.Itoa(a.status)
-	if d := a.detail(); d != "" {
+func statusText(resp *response) string {
+	s := strconv.Itoa(resp.status)
+	if d := resp.detail(); d != "" {
 		s += ": " + d
 	}
 	return s
 }
 
-// connect is the provider's "test connection". It also learns how much fits into one request, where the provider asks.
-func (s *session) connect(ctx context.Context) error {
-	made := make(map[string]string)
-	return s.phaseOne(ctx, "test connection", func(ctx context.Context) error {
-		for _, t := range s.Dialect.probe(s.plan.domain) {
-			if err := s.try(ctx, t, made); err != nil {
+// testConnection is the provider's "test connection". It also learns how much fits into one request, where the provider asks.
+func (s *session) testConnection(ctx context.Context) error {
+	ids := make(map[string]string)
+	return s.runRequiredPhase(ctx, "test connection", func(ctx context.Context) error {
+		for _, step := range s.Dialect.connectionTest(s.plan.domain) {
+			if err := s.runProbeStep(ctx, step, ids); err != nil {
 				return err
 			}
 		}
-		if s.Dialect.Groups() {
-			s.chunk = s.Dialect.groups.chunk
+		if s.Dialect.SupportsGroups() {
+			s.batchSize = s.Dialect.groups.batchSize
 		}
-		if s.chunk > 0 {
+		if s.batchSize > 0 {
 			return nil
 		}
-		r, err := s.read(ctx, get("/ServiceProviderConfig"))
+		r, err := s.getResource(ctx, newGet("/ServiceProviderConfig"))
 		if err != nil {
 			return err
 		}
 		bulk, _ := r["bulk"].(resource)
 		operations, _ := bulk["maxOperations"].(float64)
-		s.chunk = max(1, int(operations))
+		s.batchSize = max(1, int(operations))
 		return nil
 	})
 }
 
-// phaseOne is a phase of one thing without which nothing else makes sense: its refusal is an error.
-func (s *session) phaseOne(ctx context.Context, name string, do func(context.Context) error) error {
-	var last error
-	err := s.phase(ctx, name, []task{{name, func(ctx context.Context) error {
-		last = do(ctx)
-		return last
+// runRequiredPhase is a phase of one thing without which nothing else makes sense: its refusal is an error.
+func (s *session) runRequiredPhase(ctx context.Context, name string, fn func(context.Context) error) error {
+	var lastErr error
+	err := s.runPhase(ctx, name, []task{{name, func(ctx context.Context) error {
+		lastErr = fn(ctx)
+		return lastErr
 	}}})
 	if err != nil {
 		return err
 	}
-	return last
+	return lastErr
 }
 
-func (s *session) try(ctx context.Context, t trial, made map[string]string) error {
-	if t.keep != "" && made[t.keep] != "" {
+func (s *session) runProbeStep(ctx context.Context, step probeStep, ids map[string]string) error {
+	if step.saveIDAs != "" && ids[step.saveIDAs] != "" {
 		return nil // an earlier turn made it
 	}
-	r := t.request(made)
-	a, err := s.wire.send(ctx, r)
+	r := step.request(ids)
+	resp, err := s.client.send(ctx, r)
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(t.want, a.status) && !(a.unsure && a.status == http.StatusNotFound) {
-		return refused(&r, &a)
+	if !slices.Contains(step.wantStatus, resp.status) && !(resp.retried && resp.status == http.StatusNotFound) {
+		return newRejectionError(&r, &resp)
 	}
-	body, err := a.resource()
+	body, err := resp.resource()
 	if err != nil {
-		return &refusal{Answer, r.String() + ": " + err.Error()}
+		return &permanentError{KindBadResponse, r.String() + ": " + err.Error()}
 	}
-	if t.keep != "" {
-		made[t.keep] = text(body, "id")
+	if step.saveIDAs != "" {
+		ids[step.saveIDAs] = stringAttr(body, "id")
 	}
-	if total, ok := body["totalResults"].(float64); t.empty && (!ok || total != 0) {
-		return &refusal{Answer, r.String() + ": this finds nothing, so totalResults must be 0"}
+	if total, ok := body["totalResults"].(float64); step.wantEmpty && (!ok || total != 0) {
+		return &permanentError{KindBadResponse, r.String() + ": this finds nothing, so totalResults must be 0"}
 	}
 	return nil
 }
 
-// read gets one resource; a status other than 200 is a refusal.
-func (s *session) read(ctx context.Context, r request) (resource, error) {
-	a, err := s.wire.send(ctx, r)
+// getResource gets one resource; a status other than 200 is a refusal.
+func (s *session) getResource(ctx context.Context, r request) (resource, error) {
+	resp, err := s.client.send(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	if a.status != http.StatusOK {
-		return nil, refused(&r, &a)
+	if resp.status != http.StatusOK {
+		return nil, newRejectionError(&r, &resp)
 	}
-	return a.resource()
+	return resp.resource()
 }
 
-// list is a page of a ListResponse (RFC 7644 §3.4.2).
-func (s *session) list(ctx context.Context, r request) (entries []resource, whole resource, err error) {
-	whole, err = s.read(ctx, r)
+// listPage is a page of a ListResponse (RFC 7644 §3.4.2).
+func (s *session) listPage(ctx context.Context, r request) (entries []resource, body resource, err error) {
+	body, err = s.getResource(ctx, r)
 	if err != nil {
 		return nil, nil, err
 	}
-	rows, _ := whole["Resources"].([]any)
+	rows, _ := body["Resources"].([]any)
 	for _, row := range rows {
 		entry, ok := row.(resource)
-		if !ok || text(entry, "id") == "" {
-			return nil, nil, &refusal{Answer, r.String() + ": an entry of the list has no id"}
+		if !ok || stringAttr(entry, "id") == "" {
+			return nil, nil, &permanentError{KindBadResponse, r.String() + ": an entry of the list has no id"}
 		}
 		entries = append(entries, entry)
 	}
-	if _, ok := whole["totalResults"].(float64); !ok {
-		return nil, nil, &refusal{Answer, r.String() + ": totalResults is no number"}
+	if _, ok := body["totalResults"].(float64); !ok {
+		return nil, nil, &permanentError{KindBadResponse, r.String() + ": totalResults is no number"}
 	}
-	return entries, whole, nil
+	return entries, body, nil
 }
 
-// walk reads a whole list, page by page, and notes what is in it twice.
-func (s *session) walk(ctx context.Context, path string, count int, query ...parameter) ([]resource, error) {
+// listAll reads a whole list, page by page, and notes what is in it twice.
+func (s *session) listAll(ctx context.Context, path string, count int, query ...parameter) ([]resource, error) {
 	var all []resource
 	seen := make(map[string]bool)
 	for start := 1; ; {
-		r := get(path, append(page(start, count), query...)...)
-		entries, whole, err := s.list(ctx, r)
+		r := newGet(path, append(pageParams(start, count), query...)...)
+		entries, body, err := s.listPage(ctx, r)
 		if err != nil {
 			return nil, err
 		}
 		for _, e := range entries {
-			if id := text(e, "id"); seen[id] {
-				s.found.add(Doubled, called(e), "is on two pages of the list "+path)
+			if id := stringAttr(e, "id"); seen[id] {
+				s.findings.add(KindDuplicate, resourceName(e), "is on two pages of the list "+path)
 			} else {
 				seen[id] = true
 				all = append(all, e)
 			}
 		}
 		start += len(entries)
-		if total := int(whole["totalResults"].(float64)); start > total || len(entries) == 0 {
+		if total := int(body["totalResults"].(float64)); start > total || len(entries) == 0 {
 			if len(all) < total {
-				s.found.add(Answer, r.String(), fmt.Sprintf("totalResults is %d, but the pages have %d", total, len(all)))
+				s.findings.add(KindBadResponse, r.String(), fmt.Sprintf("totalResults is %d, but the pages have %d", total, len(all)))
 			}
 			return all, nil
 		}
 	}
 }
 
-// called is what people call a user or group.
-func called(r resource) string {
-	if name := text(r, "userName"); name != "" {
+// resourceName is what people call a user or group.
+func resourceName(r resource) string {
+	if name := stringAttr(r, "userName"); name != "" {
 		return name
 	}
-	return text(r, "displayName")
+	return stringAttr(r, "displayName")
 }
 
-// creation is an object that has to be made, or found.
-type creation struct {
-	path    string
-	find    *lookup
-	key     string // the value that it is found by
-	request request
-	surveys bool
-	unsure  *bool // an earlier try was cut off; kept with the object
+// createSpec is an object that has to be made, or found.
+type createSpec struct {
+	path         string
+	find         *lookup
+	key          string // the value that it is found by
+	request      request
+	listsAll     bool
+	maybeCreated *bool // an earlier try was cut off; kept with the object
 }
 
-// make makes an object, or finds it where the provider looks. Whether it looks before it tries again is the provider's habit:
+// findOrCreate makes an object, or finds it where the provider looks. Whether it looks before it tries again is the provider's habit:
 // some run into a 409 first.
-func (s *session) make(ctx context.Context, c *creation) (r resource, made bool, err error) {
+func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, created bool, err error) {
 	conflict := false
-	for range s.wire.tries + 2 { // a 409 and the look-up after it are no tries
-		if c.find.first || conflict || *c.unsure && c.surveys {
-			r, err = s.look(ctx, c)
+	for range s.client.maxAttempts + 2 { // a 409 and the look-up after it are no tries
+		if c.find.beforeCreate || conflict || *c.maybeCreated && c.listsAll {
+			r, err = s.findResource(ctx, c)
 			if err != nil || r != nil {
 				return r, false, err
 			}
 			if conflict {
-				return nil, false, &refusal{Refused, "was refused with 409, but there is no such object: " + c.find.by + " " + quote(c.key)}
+				return nil, false, &permanentError{KindRejected, "was refused with 409, but there is no such object: " + c.find.attr + " " + quote(c.key)}
 			}
 		}
-		var a answer
-		a, err = s.wire.send(ctx, c.request)
+		var resp response
+		resp, err = s.client.send(ctx, c.request)
 		switch {
 		case err != nil && ctx.Err() != nil:
 			return nil, false, err
 		case err != nil:
-			*c.unsure = true
-			s.wire.tally.retry()
+			*c.maybeCreated = true
+			s.client.stats.recordRetry()
 			continue
-		case a.status == http.StatusConflict:
+		case resp.status == http.StatusConflict:
 			conflict = true
 			continue
-		case !a.ok():
-			return nil, false, refused(&c.request, &a)
+		case !resp.ok():
+			return nil, false, newRejectionError(&c.request, &resp)
 		}
-		*c.unsure = false
-		if r, err = a.resource(); err == nil && text(r, "id") == "" {
-			return nil, false, &refusal{Answer, c.request.String() + ": the new resource has no id"}
+		*c.maybeCreated = false
+		if r, err = resp.resource(); err == nil && stringAttr(r, "id") == "" {
+			return nil, false, &permanentError{KindBadResponse, c.request.String() + ": the new resource has no id"}
 		}
 		return r, true, err
 	}
 	return nil, false, cmp.Or(err, errUnavailable)
 }
 
-// look finds an object as the provider does: with a filter, or by reading the list. nil: there is none.
-func (s *session) look(ctx context.Context, c *creation) (resource, error) {
+// findResource finds an object as the provider does: with a filter, or by reading the list. nil: there is none.
+func (s *session) findResource(ctx context.Context, c *createSpec) (resource, error) {
 	var entries []resource
 	var err error
 	if c.find.operator == "" {
-		entries, err = s.walk(ctx, c.path, c.find.count, c.find.query...)
+		entries, err = s.listAll(ctx, c.path, c.find.pageSize, c.find.query...)
 	} else {
-		entries, _, err = s.list(ctx, c.find.ask(c.path, c.key))
+		entries, _, err = s.listPage(ctx, c.find.filterRequest(c.path, c.key))
 	}
 	if err != nil {
 		return nil, err
 	}
 	var matches []resource
 	for _, e := range entries {
-		switch value := text(e, c.find.by); {
-		case value == c.key, c.find.by != "externalId" && strings.EqualFold(value, c.key):
+		switch value := stringAttr(e, c.find.attr); {
+		case value == c.key, c.find.attr != "externalId" && strings.EqualFold(value, c.key):
 			matches = append(matches, e)
 		case c.find.operator != "":
-			s.found.add(Answer, called(e), "was in the answer to "+c.find.by+" eq "+quote(c.key))
+			s.findings.add(KindBadResponse, resourceName(e), "was in the answer to "+c.find.attr+" eq "+quote(c.key))
 		}
 	}
 	if len(matches) > 1 {
-		s.found.add(Doubled, c.key, fmt.Sprintf("is there %d times", len(matches)))
+		s.findings.add(KindDuplicate, c.key, fmt.Sprintf("is there %d times", len(matches)))
 	}
 	if len(matches) == 0 {
 		return nil, nil
@@ -229,26 +229,26 @@ func (s *session) look(ctx context.Context, c *creation) (resource, error) {
 	return matches[0], nil
 }
 
-// surveys walks through what is there, where the provider begins its cycles so, and misses what it knows.
-func (s *session) surveys() []task {
+// listingTasks walks through what is there, where the provider begins its cycles so, and misses what it knows.
+func (s *session) listingTasks() []task {
 	var tasks []task
-	if h := &s.Dialect.people; h.survey {
+	if h := &s.Dialect.users; h.listsAll {
 		tasks = append(tasks, task{"all users", func(ctx context.Context) error {
-			there, err := s.survey(ctx, users, h.find)
+			exists, err := s.listIDs(ctx, usersPath, h.find)
 			for k := range s.people {
-				if p := &s.people[k]; err == nil && p.certain && p.id != "" && !there[p.id] {
-					s.found.add(Lost, s.roster.People[k].UserName, "is not in the list of users")
+				if p := &s.people[k]; err == nil && p.confirmed && p.id != "" && !exists[p.id] {
+					s.findings.add(KindLost, s.roster.People[k].UserName, "is not in the list of users")
 				}
 			}
 			return err
 		}})
 	}
-	if h := s.Dialect.groups; h != nil && h.survey {
+	if h := s.Dialect.groups; h != nil && h.listsAll {
 		tasks = append(tasks, task{"all groups", func(ctx context.Context) error {
-			there, err := s.survey(ctx, groups, h.find)
+			exists, err := s.listIDs(ctx, groupsPath, h.find)
 			for k := range s.teams {
-				if t := &s.teams[k]; err == nil && t.certain && t.id != "" && !there[t.id] {
-					s.found.add(Lost, s.roster.Teams[k].Name, "is not in the list of groups")
+				if t := &s.teams[k]; err == nil && t.confirmed && t.id != "" && !exists[t.id] {
+					s.findings.add(KindLost, s.roster.Teams[k].Name, "is not in the list of groups")
 				}
 			}
 			return err
@@ -257,50 +257,50 @@ func (s *session) surveys() []task {
 	return tasks
 }
 
-func (s *session) survey(ctx context.Context, path string, find lookup) (map[string]bool, error) {
-	there := make(map[string]bool)
-	entries, err := s.walk(ctx, path, max(find.count, 100))
+func (s *session) listIDs(ctx context.Context, path string, find lookup) (map[string]bool, error) {
+	ids := make(map[string]bool)
+	entries, err := s.listAll(ctx, path, max(find.pageSize, 100))
 	for _, e := range entries {
-		there[text(e, "id")] = true
+		ids[stringAttr(e, "id")] = true
 	}
-	return there, err
+	return ids, err
 }
 
-// send sends the requests of an update one after the other. A resource that is gone is errGone.
-func (s *session) send(ctx context.Context, requests []request) error {
+// sendAll sends the requests of an update one after the other. A resource that is gone is errNotFound.
+func (s *session) sendAll(ctx context.Context, requests []request) error {
 	for _, r := range requests {
-		a, err := s.wire.send(ctx, r)
+		resp, err := s.client.send(ctx, r)
 		if err != nil {
 			return err
 		}
-		if a.status == http.StatusNotFound {
-			return errGone
+		if resp.status == http.StatusNotFound {
+			return errNotFound
 		}
-		if !a.ok() {
-			return refused(&r, &a)
+		if !resp.ok() {
+			return newRejectionError(&r, &resp)
 		}
 	}
 	return nil
 }
 
-var errGone = &refusal{Lost, "the server acknowledged it, and now answers 404"}
+var errNotFound = &permanentError{KindLost, "the server acknowledged it, and now answers 404"}
 
-// erase deletes an object. Gone already is what was wanted if an earlier try may have done it.
-func (s *session) erase(ctx context.Context, path string, certain bool) error {
-	r := remove(path)
-	a, err := s.wire.send(ctx, r)
+// deleteResource deletes an object. Gone already is what was wanted if an earlier try may have done it.
+func (s *session) deleteResource(ctx context.Context, path string, confirmed bool) error {
+	r := newDelete(path)
+	resp, err := s.client.send(ctx, r)
 	switch {
 	case err != nil:
 		return err
-	case a.status == http.StatusNotFound && (a.unsure || !certain):
+	case resp.status == http.StatusNotFound && (resp.retried || !confirmed):
 		return nil
-	case a.status == http.StatusNotFound:
-		return errGone
-	case !a.ok():
-		return refused(&r, &a)
+	case resp.status == http.StatusNotFound:
+		return errNotFound
+	case !resp.ok():
+		return newRejectionError(&r, &resp)
 	}
 	return nil
 }
 
-// sorted returns the keys of a set in order.
-func sorted(set map[int]bool) []int { return slices.Sorted(maps.Keys(set)) }
+// sortedKeys returns the keys of a set in order.
+func sortedKeys(set map[int]bool) []int { return slices.Sorted(maps.Keys(set)) }

@@ -11,34 +11,34 @@ import (
 	"domicile/internal/pause"
 )
 
-// pace spreads requests over time; nil is no limit.
-type pace struct {
+// rateLimiter spreads requests over time; nil is no limit.
+type rateLimiter struct {
 	mu       sync.Mutex
 	interval time.Duration
 	next     time.Time // guarded by mu
 }
 
-func newPace(perSecond float64) *pace {
+func newRateLimiter(perSecond float64) *rateLimiter {
 	if perSecond <= 0 {
 		return nil
 	}
-	return &pace{interval: time.Duration(float64(time.Second) / perSecond)}
+	return &rateLimiter{interval: time.Duration(float64(time.Second) / perSecond)}
 }
 
-// await waits for the next turn.
-func (p *pace) await(ctx context.Context) error {
+// wait waits for the next turn.
+func (p *rateLimiter) wait(ctx context.Context) error {
 	if p == nil {
 		return nil
 	}
 	p.mu.Lock()
 	now := time.Now()
-	turn := p.next
-	if turn.Before(now) {
-		turn = now
+	slot := p.next
+	if slot.Before(now) {
+		slot = now
 	}
-	p.next = turn.Add(p.interval)
+	p.next = slot.Add(p.interval)
 	p.mu.Unlock()
-	return pause.For(ctx, time.Until(turn))
+	return pause.For(ctx, time.Until(slot))
 }
 
 // Count is how often a method was answered with a status; status 0 is no answer.
@@ -55,44 +55,44 @@ type Latency struct {
 	Max time.Duration `json:"max_ns"`
 }
 
-type counter struct {
+type countKey struct {
 	method string
 	status int
 }
 
-// tally counts what goes over the wire.
-type tally struct {
-	mu      sync.Mutex
-	counts  map[counter]int // all guarded by mu
-	took    []time.Duration
-	retries int
+// requestStats counts what goes over the wire.
+type requestStats struct {
+	mu        sync.Mutex
+	counts    map[countKey]int // all guarded by mu
+	latencies []time.Duration
+	retries   int
 }
 
-func (t *tally) count(method string, status int, took time.Duration) {
+func (t *requestStats) record(method string, status int, latency time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.counts[counter{method, status}]++
-	t.took = append(t.took, took)
+	t.counts[countKey{method, status}]++
+	t.latencies = append(t.latencies, latency)
 }
 
-func (t *tally) retry() {
+func (t *requestStats) recordRetry() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.retries++
 }
 
-// requests is how many were sent so far.
-func (t *tally) requests() int {
+// requestCount is how many were sent so far.
+func (t *requestStats) requestCount() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(t.took)
+	return len(t.latencies)
 }
 
-// fill writes the figures into a report.
-func (t *tally) fill(r *Report) {
+// fillReport writes the figures into a report.
+func (t *requestStats) fillReport(r *Report) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	r.Requests, r.Retries = len(t.took), t.retries
+	r.Requests, r.Retries = len(t.latencies), t.retries
 	r.Counts = []Count{}
 	for k, n := range t.counts {
 		r.Counts = append(r.Counts, Count{k.method, k.status, n})
@@ -100,10 +100,10 @@ func (t *tally) fill(r *Report) {
 	slices.SortFunc(r.Counts, func(a, b Count) int {
 		return strings.Compare(fmt.Sprintf("%s %03d", a.Method, a.Status), fmt.Sprintf("%s %03d", b.Method, b.Status))
 	})
-	if len(t.took) == 0 {
+	if len(t.latencies) == 0 {
 		return
 	}
-	slices.Sort(t.took)
-	at := func(share float64) time.Duration { return t.took[int(share*float64(len(t.took)-1))] }
-	r.Latency = Latency{P50: at(0.5), P99: at(0.99), Max: at(1)}
+	slices.Sort(t.latencies)
+	quantile := func(q float64) time.Duration { return t.latencies[int(q*float64(len(t.latencies)-1))] }
+	r.Latency = Latency{P50: quantile(0.5), P99: quantile(0.99), Max: quantile(1)}
 }

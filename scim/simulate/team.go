@@ -13,29 +13,29 @@ func (s *session) groupTasks() []task {
 	for key := range s.roster.Teams {
 		t, k := &s.roster.Teams[key], &s.teams[key]
 		switch {
-		case t.Gone && k.id != "":
+		case t.Deleted && k.id != "":
 			tasks = append(tasks, task{t.Name, func(ctx context.Context) error {
-				certain := k.certain
-				k.certain = false
-				if err := s.erase(ctx, groupPath(k.id), certain); err != nil {
+				confirmed := k.confirmed
+				k.confirmed = false
+				if err := s.deleteResource(ctx, groupPath(k.id), confirmed); err != nil {
 					return err
 				}
 				*k = knownTeam{}
 				return nil
 			}})
-		case !t.Gone && k.id == "":
+		case !t.Deleted && k.id == "":
 			tasks = append(tasks, task{t.Name, func(ctx context.Context) error { return s.createGroup(ctx, key) }})
 		}
 	}
 	return tasks
 }
 
-// refs returns people as members; who could not be provisioned is left out, and reported already.
-func (s *session) refs(keys []int) []ref {
-	var refs []ref
+// memberRefs returns people as members; who could not be provisioned is left out, and reported already.
+func (s *session) memberRefs(keys []int) []memberRef {
+	var refs []memberRef
 	for _, k := range keys {
 		if id := s.people[k].id; id != "" {
-			refs = append(refs, ref{id, s.roster.People[k].DisplayName()})
+			refs = append(refs, memberRef{id, s.roster.People[k].DisplayName()})
 		}
 	}
 	return refs
@@ -43,39 +43,39 @@ func (s *session) refs(keys []int) []ref {
 
 func (s *session) createGroup(ctx context.Context, key int) error {
 	h, t, k := s.Dialect.groups, &s.roster.Teams[key], &s.teams[key]
-	state := groupState{t.Name, t.ExternalID, s.refs(sorted(t.Members))}
-	by := t.Name
-	if h.find.by == "externalId" {
-		by = t.ExternalID
+	state := groupState{t.Name, t.ExternalID, s.memberRefs(sortedKeys(t.Members))}
+	lookupValue := t.Name
+	if h.find.attr == "externalId" {
+		lookupValue = t.ExternalID
 	}
-	r, made, err := s.make(ctx, &creation{
-		path: groups, find: &h.find, key: by, request: h.create(state), surveys: h.survey, unsure: &k.unsure,
+	r, created, err := s.findOrCreate(ctx, &createSpec{
+		path: groupsPath, find: &h.find, key: lookupValue, request: h.create(state), listsAll: h.listsAll, maybeCreated: &k.maybeCreated,
 	})
 	if err != nil {
 		return err
 	}
-	*k = knownTeam{id: text(r, "id"), name: t.Name, members: make(map[int]bool), certain: made}
-	if made {
-		if h.filled {
+	*k = knownTeam{id: stringAttr(r, "id"), name: t.Name, members: make(map[int]bool), confirmed: created}
+	if created {
+		if h.createsWithMembers {
 			k.members = maps.Clone(t.Members)
 		}
 		return nil
 	}
-	return s.link(ctx, k)
+	return s.loadExistingGroup(ctx, k)
 }
 
-// link learns what a group has that was there already.
-func (s *session) link(ctx context.Context, k *knownTeam) error {
-	r, err := s.read(ctx, get(groupPath(k.id)))
+// loadExistingGroup learns what a group has that was there already.
+func (s *session) loadExistingGroup(ctx context.Context, k *knownTeam) error {
+	r, err := s.getResource(ctx, newGet(groupPath(k.id)))
 	if err != nil {
 		return err
 	}
-	k.name, k.members = text(r, "displayName"), s.insiders(r)
+	k.name, k.members = stringAttr(r, "displayName"), s.rosterMembers(r)
 	return nil
 }
 
-// insiders returns the members that are people of this roster.
-func (s *session) insiders(group resource) map[int]bool {
+// rosterMembers returns the members that are people of this roster.
+func (s *session) rosterMembers(group resource) map[int]bool {
 	keys := make(map[string]int, len(s.people))
 	for key := range s.people {
 		if id := s.people[key].id; id != "" {
@@ -96,7 +96,7 @@ func memberIDs(group resource) []string {
 	list, _ := group["members"].([]any)
 	for _, entry := range list {
 		m, _ := entry.(resource)
-		ids = append(ids, text(m, "value"))
+		ids = append(ids, stringAttr(m, "value"))
 	}
 	return ids
 }
@@ -106,49 +106,49 @@ func (s *session) membershipTasks() []task {
 	var tasks []task
 	for key := range s.roster.Teams {
 		t, k := &s.roster.Teams[key], &s.teams[key]
-		if t.Gone || k.id == "" || k.certain && k.name == t.Name && maps.Equal(k.members, t.Members) {
+		if t.Deleted || k.id == "" || k.confirmed && k.name == t.Name && maps.Equal(k.members, t.Members) {
 			continue
 		}
-		tasks = append(tasks, task{t.Name, func(ctx context.Context) error { return s.changeGroup(ctx, key) }})
+		tasks = append(tasks, task{t.Name, func(ctx context.Context) error { return s.updateGroup(ctx, key) }})
 	}
 	return tasks
 }
 
-func (s *session) changeGroup(ctx context.Context, key int) error {
+func (s *session) updateGroup(ctx context.Context, key int) error {
 	h, t, k := s.Dialect.groups, &s.roster.Teams[key], &s.teams[key]
-	if h.read {
-		if err := s.rereadGroup(ctx, key); err != nil {
+	if h.readsFirst {
+		if err := s.refreshGroup(ctx, key); err != nil {
 			return err
 		}
 	}
 	c := groupChange{
-		groupState: groupState{t.Name, t.ExternalID, s.refs(sorted(t.Members))},
-		id:         k.id, renamed: k.name != t.Name, chunk: s.chunk,
-		join: s.refs(without(t.Members, k.members)), leave: s.refs(without(k.members, t.Members)),
+		groupState: groupState{t.Name, t.ExternalID, s.memberRefs(sortedKeys(t.Members))},
+		id:         k.id, renamed: k.name != t.Name, batchSize: s.batchSize,
+		added: s.memberRefs(setDifference(t.Members, k.members)), removed: s.memberRefs(setDifference(k.members, t.Members)),
 	}
-	if !c.renamed && len(c.join)+len(c.leave) == 0 {
-		k.certain = true
+	if !c.renamed && len(c.added)+len(c.removed) == 0 {
+		k.confirmed = true
 		return nil
 	}
-	k.certain = false
+	k.confirmed = false
 	var err error
-	if h.scattered && s.began {
-		c.chunk = 1
-		err = s.scatter(ctx, h.update(c))
+	if h.requestPerMember && s.incremental {
+		c.batchSize = 1
+		err = s.sendConcurrently(ctx, h.update(c))
 	} else {
-		err = s.send(ctx, h.update(c))
+		err = s.sendAll(ctx, h.update(c))
 	}
 	if err != nil {
 		return err
 	}
-	k.name, k.members, k.certain = t.Name, maps.Clone(t.Members), true
+	k.name, k.members, k.confirmed = t.Name, maps.Clone(t.Members), true
 	return nil
 }
 
-// without returns the keys of a set that are not in another.
-func without(set, other map[int]bool) []int {
+// setDifference returns the keys of a set that are not in another.
+func setDifference(set, other map[int]bool) []int {
 	var keys []int
-	for _, k := range sorted(set) {
+	for _, k := range sortedKeys(set) {
 		if !other[k] {
 			keys = append(keys, k)
 		}
@@ -156,39 +156,39 @@ func without(set, other map[int]bool) []int {
 	return keys
 }
 
-// scatter sends requests that do not depend on each other all at once.
-func (s *session) scatter(ctx context.Context, requests []request) error {
+// sendConcurrently sends requests that do not depend on each other all at once.
+func (s *session) sendConcurrently(ctx context.Context, requests []request) error {
 	var wg sync.WaitGroup
 	errs := make([]error, len(requests))
 	for i, r := range requests {
-		wg.Go(func() { errs[i] = s.send(ctx, []request{r}) })
+		wg.Go(func() { errs[i] = s.sendAll(ctx, []request{r}) })
 	}
 	wg.Wait()
 	return errors.Join(errs...)
 }
 
-// rereadGroup reads a group as the provider does before it changes it. Members that the answer shows are believed, but what
+// refreshGroup reads a group as the provider does before it changes it. Members that the answer shows are believed, but what
 // the provider was sure of must be what it sees.
-func (s *session) rereadGroup(ctx context.Context, key int) error {
+func (s *session) refreshGroup(ctx context.Context, key int) error {
 	h, t, k := s.Dialect.groups, &s.roster.Teams[key], &s.teams[key]
-	r, gone, err := s.fetch(ctx, get(groupPath(k.id), h.query...))
+	r, missing, err := s.getIfExists(ctx, newGet(groupPath(k.id), h.readQuery...))
 	if err != nil {
 		return err
 	}
-	if gone {
-		return errGone
+	if missing {
+		return errNotFound
 	}
-	name := text(r, "displayName")
-	if k.certain && name != k.name {
-		s.found.add(Differs, t.Name, "is called "+quote(name)+" in a read before a change, not "+quote(k.name))
+	name := stringAttr(r, "displayName")
+	if k.confirmed && name != k.name {
+		s.findings.add(KindMismatch, t.Name, "is called "+quote(name)+" in a read before a change, not "+quote(k.name))
 	}
 	k.name = name
-	if len(h.query) > 0 { // without members
+	if len(h.readQuery) > 0 { // without members
 		return nil
 	}
-	members := s.insiders(r)
-	if k.certain && !maps.Equal(members, k.members) {
-		s.found.add(Differs, t.Name, "has other members in a read before a change than were acknowledged")
+	members := s.rosterMembers(r)
+	if k.confirmed && !maps.Equal(members, k.members) {
+		s.findings.add(KindMismatch, t.Name, "has other members in a read before a change than were acknowledged")
 	}
 	k.members = members
 	return nil

@@ -1,76 +1,78 @@
 package simulate
 
-// peopleHabits are how a provider handles users.
-type peopleHabits struct {
-	mapping    []attribute
-	externalID func(seed uint64, key int) string
-	active     func(bool) any // the boolean, as a whole user carries it
-	blanks     bool           // attributes without a value are sent as ""
-	dress      func(resource) // what stands around the mapped attributes of a whole user
-	find       lookup
-	read       reading
-	update     func(userChange) []request
-	keeps      bool // users are never deleted
-	clears     bool // an attribute that loses its value loses it at the server, too
-	survey     bool // every cycle begins with a walk through all users
+// userBehavior are how a provider handles users.
+type userBehavior struct {
+	mapping      []attribute
+	externalID   func(seed uint64, key int) string
+	encodeActive func(bool) any // the boolean, as a whole user carries it
+	sendsEmpty   bool           // attributes without a value are sent as ""
+	decorate     func(resource) // what stands around the mapped attributes of a whole user
+	find         lookup
+	read         readMode
+	update       func(userChange) []request
+	neverDeletes bool // users are never deleted
+	clears       bool // an attribute that loses its value loses it at the server, too
+	listsAll     bool // every cycle begins with a walk through all users
 }
 
 // lookup is how a provider finds out whether an object is there already.
 type lookup struct {
-	by       string      // the attribute that is compared
-	operator string      // in a filter; empty: no filter, the whole list is read
-	query    []parameter // goes along
-	first    bool        // asked before every create; otherwise only when a create was refused or cut off
-	count    int         // page size of lists
+	attr         string      // the attribute that is compared
+	operator     string      // in a filter; empty: no filter, the whole list is read
+	query        []parameter // goes along
+	beforeCreate bool        // asked before every create; otherwise only when a create was refused or cut off
+	pageSize     int         // page size of lists
 }
 
-// ask is the request that looks one value up; not for providers that read the list.
-func (l *lookup) ask(path, value string) request {
-	r := get(path, l.query...)
-	filter := parameter{"filter", l.by + " " + l.operator + " " + quote(value)}
+// filterRequest is the request that looks one value up; not for providers that read the list.
+func (l *lookup) filterRequest(path, value string) request {
+	r := newGet(path, l.query...)
+	filter := parameter{"filter", l.attr + " " + l.operator + " " + quote(value)}
 	r.query = append([]parameter{filter}, r.query...)
 	return r
 }
 
-// reading is what a provider reads of an object before it changes it.
-type reading int
+// readMode is what a provider reads of an object before it changes it.
+type readMode int
 
 const (
-	readsNothing reading = iota
+	readsNothing readMode = iota
 	readsByID
 	readsByLookup
 )
 
 // userChange is a user that has to be brought from what the provider believes to what it wants.
 type userChange struct {
-	habits  *peopleHabits
-	id      string
-	is, was values
+	behavior      *userBehavior
+	id            string
+	after, before values
 }
 
-// whole is the user as a POST or PUT carries it.
-func (h *peopleHabits) whole(v values) resource {
+// fullUser is the user as a POST or PUT carries it.
+func (h *userBehavior) fullUser(v values) resource {
 	r := make(resource)
 	for i := range h.mapping {
 		a := &h.mapping[i]
 		value := v[a.path()]
 		switch {
 		case a.isActive():
-			a.put(r, h.active(value == "true"))
-		case value != "" || h.blanks:
-			a.put(r, value)
+			a.set(r, h.encodeActive(value == "true"))
+		case value != "" || h.sendsEmpty:
+			a.set(r, value)
 		}
 	}
-	h.dress(r)
+	h.decorate(r)
 	return r
 }
 
-func (u *userChange) changed() []attribute { return changed(u.habits.mapping, u.is, u.was) }
+func (u *userChange) changedAttrs() []attribute {
+	return changedAttrs(u.behavior.mapping, u.after, u.before)
+}
 
-func (u *userChange) value(a *attribute) string { return u.is[a.path()] }
+func (u *userChange) value(a *attribute) string { return u.after[a.path()] }
 
 // A boolean, as people and as JSON have it.
-func realBoolean(b bool) any { return b }
+func jsonBoolean(b bool) any { return b }
 
 func stringBoolean(b bool) any {
 	if b {
@@ -81,14 +83,14 @@ func stringBoolean(b bool) any {
 
 // replaceUser sends the whole user.
 func replaceUser(u userChange) []request {
-	whole := u.habits.whole(u.is)
-	whole["id"] = u.id
-	return []request{put(userPath(u.id), whole)}
+	user := u.behavior.fullUser(u.after)
+	user["id"] = u.id
+	return []request{newPut(userPath(u.id), user)}
 }
 
-// replaceTemplate is replaceUser from a template that knows no id, with the question mark that its engine leaves behind.
-func replaceTemplate(u userChange) []request {
-	r := put(userPath(u.id), u.habits.whole(u.is))
+// replaceUserFromTemplate is replaceUser from a template that knows no id, with the question mark that its engine leaves behind.
+func replaceUserFromTemplate(u userChange) []request {
+	r := newPut(userPath(u.id), u.behavior.fullUser(u.after))
 	r.suffix = "?"
 	return []request{r}
 }
@@ -96,7 +98,7 @@ func replaceTemplate(u userChange) []request {
 // patchByPath sends one operation for each attribute, with real booleans.
 func patchByPath(u userChange) []request {
 	var ops []operation
-	for _, a := range u.changed() {
+	for _, a := range u.changedAttrs() {
 		switch value := u.value(&a); {
 		case a.isActive():
 			ops = append(ops, operation{"replace", a.path(), value == "true"})
@@ -106,87 +108,87 @@ func patchByPath(u userChange) []request {
 			ops = append(ops, operation{"replace", a.path(), value})
 		}
 	}
-	return []request{patch(userPath(u.id), ops...)}
+	return []request{newPatch(userPath(u.id), ops...)}
 }
 
-// patchDefault is Entra without the flag: capitalized operations, one each, and strings for booleans.
-func patchDefault(u userChange) []request {
+// patchEntraUser is Entra without the flag: capitalized operations, one each, and strings for booleans.
+func patchEntraUser(u userChange) []request {
 	var ops []operation
-	for _, a := range u.changed() {
+	for _, a := range u.changedAttrs() {
 		path, value := entraPath(&a), u.value(&a)
-		switch was := u.was[a.path()]; {
+		switch old := u.before[a.path()]; {
 		case a.isActive() && value == "true":
 			ops = append(ops, operation{"Replace", path, "True"})
 		case a.isActive():
 			ops = append(ops, operation{"Replace", path, "False"})
 		case value == "":
 			ops = append(ops, operation{Op: "Remove", Path: path})
-		case was == "":
+		case old == "":
 			ops = append(ops, operation{"Add", path, value})
 		default:
 			ops = append(ops, operation{"Replace", path, value})
 		}
 	}
-	return []request{patch(userPath(u.id), ops...)}
+	return []request{newPatch(userPath(u.id), ops...)}
 }
 
-// patchCompliant is Entra with aadOptscim062020: lower case, real booleans, filtered paths by themselves and all else as
+// patchEntraCompliantUser is Entra with aadOptscim062020: lower case, real booleans, filtered paths by themselves and all else as
 // the keys of one object without a path.
-func patchCompliant(u userChange) []request {
+func patchEntraCompliantUser(u userChange) []request {
 	var ops []operation
-	keys := make(resource)
-	for _, a := range u.changed() {
+	combined := make(resource)
+	for _, a := range u.changedAttrs() {
 		path, value := entraPath(&a), u.value(&a)
-		switch was := u.was[a.path()]; {
+		switch old := u.before[a.path()]; {
 		case a.isActive():
 			ops = append(ops, operation{"replace", path, value == "true"})
 		case value == "":
 			ops = append(ops, operation{Op: "remove", Path: path})
-		case was == "" || a.name == "manager":
+		case old == "" || a.name == "manager":
 			ops = append(ops, operation{"add", path, value})
-		case a.label != "":
+		case a.valueType != "":
 			ops = append(ops, operation{"replace", path, value})
 		default:
-			keys[path] = value
+			combined[path] = value
 		}
 	}
-	if len(keys) > 0 {
-		ops = append(ops, operation{Op: "replace", Value: keys})
+	if len(combined) > 0 {
+		ops = append(ops, operation{Op: "replace", Value: combined})
 	}
-	return []request{patch(userPath(u.id), ops...)}
+	return []request{newPatch(userPath(u.id), ops...)}
 }
 
 // entraPath names the manager itself, whose id is sent as a bare string.
 func entraPath(a *attribute) string {
 	if a.name == "manager" {
-		whole := attribute{schema: a.schema, name: a.name}
-		return whole.path()
+		parent := attribute{schema: a.schema, name: a.name}
+		return parent.path()
 	}
 	return a.path()
 }
 
-// updateOkta patches the status and puts the profile.
-func updateOkta(u userChange) []request {
-	var all []request
-	profile := false
-	for _, a := range u.changed() {
+// updateOktaUser patches the status and puts the profile.
+func updateOktaUser(u userChange) []request {
+	var requests []request
+	profileChanged := false
+	for _, a := range u.changedAttrs() {
 		if !a.isActive() {
-			profile = true
+			profileChanged = true
 			continue
 		}
 		status := resource{"active": u.value(&a) == "true"}
-		all = append(all, patch(userPath(u.id), operation{Op: "replace", Value: status}))
+		requests = append(requests, newPatch(userPath(u.id), operation{Op: "replace", Value: status}))
 	}
-	if profile {
-		all = append(all, replaceUser(u)...)
+	if profileChanged {
+		requests = append(requests, replaceUser(u)...)
 	}
-	return all
+	return requests
 }
 
-// updateKeycloak puts the user; where only the status changed it patches that, as a string.
-func updateKeycloak(u userChange) []request {
-	if lines := u.changed(); len(lines) == 1 && lines[0].isActive() {
-		return []request{patch(userPath(u.id), operation{"replace", "active", stringBoolean(u.value(&lines[0]) == "true")})}
+// updateKeycloakUser puts the user; where only the status changed it patches that, as a string.
+func updateKeycloakUser(u userChange) []request {
+	if attrs := u.changedAttrs(); len(attrs) == 1 && attrs[0].isActive() {
+		return []request{newPatch(userPath(u.id), operation{"replace", "active", stringBoolean(u.value(&attrs[0]) == "true")})}
 	}
 	return replaceUser(u)
 }

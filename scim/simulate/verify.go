@@ -8,21 +8,21 @@ import (
 	"strings"
 )
 
-const verifyPage = 100
+const verifyPageSize = 100
 
 // verify reads everything back, by lists, by cursors where the server has them, and one by one, and compares it with what the
 // provider believes.
 func (s *session) verify(ctx context.Context) error {
 	var listed, listedGroups []resource
-	err := s.phaseOne(ctx, "verify: lists", func(ctx context.Context) (err error) {
-		if listed, err = s.walk(ctx, users, verifyPage); err != nil {
+	err := s.runRequiredPhase(ctx, "verify: lists", func(ctx context.Context) (err error) {
+		if listed, err = s.listAll(ctx, usersPath, verifyPageSize); err != nil {
 			return err
 		}
 		if err := s.verifyCursors(ctx, listed); err != nil {
 			return err
 		}
-		if s.Dialect.Groups() {
-			listedGroups, err = s.walk(ctx, groups, verifyPage, parameter{"excludedAttributes", "members"})
+		if s.Dialect.SupportsGroups() {
+			listedGroups, err = s.listAll(ctx, groupsPath, verifyPageSize, parameter{"excludedAttributes", "members"})
 		}
 		return err
 	})
@@ -36,217 +36,217 @@ func (s *session) verify(ctx context.Context) error {
 
 // verifyCursors walks through the users by cursor (RFC 9865), where the server says that it can.
 func (s *session) verifyCursors(ctx context.Context, listed []resource) error {
-	config, gone, err := s.fetch(ctx, get("/ServiceProviderConfig"))
-	if err != nil || gone {
+	config, missing, err := s.getIfExists(ctx, newGet("/ServiceProviderConfig"))
+	if err != nil || missing {
 		return err
 	}
 	pagination, _ := config["pagination"].(resource)
 	if cursors, _ := pagination["cursor"].(bool); !cursors {
 		return nil
 	}
-	there := make(map[string]bool)
+	seen := make(map[string]bool)
 	for cursor := ""; ; {
-		entries, whole, err := s.list(ctx, get(users, parameter{"cursor", cursor}, parameter{"count", fmt.Sprint(verifyPage)}))
+		entries, body, err := s.listPage(ctx, newGet(usersPath, parameter{"cursor", cursor}, parameter{"count", fmt.Sprint(verifyPageSize)}))
 		if err != nil {
 			return err
 		}
 		for _, e := range entries {
-			if there[text(e, "id")] {
-				s.found.add(Doubled, called(e), "came twice in a walk by cursor")
+			if seen[stringAttr(e, "id")] {
+				s.findings.add(KindDuplicate, resourceName(e), "came twice in a walk by cursor")
 			}
-			there[text(e, "id")] = true
+			seen[stringAttr(e, "id")] = true
 		}
-		if cursor = text(whole, "nextCursor"); cursor == "" {
+		if cursor = stringAttr(body, "nextCursor"); cursor == "" {
 			break
 		}
 	}
 	for _, e := range listed {
-		if !there[text(e, "id")] {
-			s.found.add(Lost, called(e), "did not come in a walk by cursor")
+		if !seen[stringAttr(e, "id")] {
+			s.findings.add(KindLost, resourceName(e), "did not come in a walk by cursor")
 		}
-		delete(there, text(e, "id"))
+		delete(seen, stringAttr(e, "id"))
 	}
-	if len(there) > 0 {
-		s.found.add(Extra, "users", fmt.Sprintf("%d came in a walk by cursor that are in no list", len(there)))
+	if len(seen) > 0 {
+		s.findings.add(KindExtra, "users", fmt.Sprintf("%d came in a walk by cursor that are in no list", len(seen)))
 	}
 	return nil
 }
 
-// own reports whether a user or group of the server is of this made-up directory.
-func (s *session) own(r resource) bool {
-	name := strings.ToLower(text(r, "userName"))
+// isSimulated reports whether a user or group of the server is of this made-up directory.
+func (s *session) isSimulated(r resource) bool {
+	name := strings.ToLower(stringAttr(r, "userName"))
 	if name != "" {
 		return strings.HasSuffix(name, "@"+s.plan.domain) || strings.HasSuffix(name, "@probe."+s.plan.domain)
 	}
-	name = text(r, "displayName")
-	return strings.HasSuffix(name, " "+s.plan.mark) || name == probeGroup(s.plan.domain)
+	name = stringAttr(r, "displayName")
+	return strings.HasSuffix(name, " "+s.plan.groupSuffix) || name == probeGroupName(s.plan.domain)
 }
 
 // verifyUsers compares the list of users with the roster.
 func (s *session) verifyUsers(listed []resource) {
-	byID := s.index(listed)
+	byID := s.indexSimulated(listed)
 	for key := range s.roster.People {
 		p, k := &s.roster.People[key], &s.people[key]
-		if p.Gone {
+		if p.Deleted {
 			continue
 		}
 		s.report.Users++
 		r, ok := byID[k.id]
 		if !ok {
-			s.found.add(Lost, p.UserName, "is not in the list of users")
+			s.findings.add(KindLost, p.UserName, "is not in the list of users")
 			continue
 		}
 		delete(byID, k.id)
-		s.compare(p.UserName, "the list of users", s.wanted(key, true), observe(s.Dialect.people.mapping, r))
+		s.reportMismatches(p.UserName, "the list of users", s.desiredValues(key, true), resourceValues(s.Dialect.users.mapping, r))
 	}
-	s.leftovers(byID, func(name string) bool {
-		return slices.ContainsFunc(s.roster.People, func(p Person) bool { return !p.Gone && strings.EqualFold(p.UserName, name) })
+	s.reportLeftovers(byID, func(name string) bool {
+		return slices.ContainsFunc(s.roster.People, func(p Person) bool { return !p.Deleted && strings.EqualFold(p.UserName, name) })
 	})
 }
 
 func (s *session) verifyGroups(listed []resource) {
-	byID := s.index(listed)
+	byID := s.indexSimulated(listed)
 	for key := range s.roster.Teams {
 		t, k := &s.roster.Teams[key], &s.teams[key]
-		if t.Gone {
+		if t.Deleted {
 			continue
 		}
 		s.report.Groups++
 		s.report.Memberships += len(t.Members)
 		r, ok := byID[k.id]
 		if !ok {
-			s.found.add(Lost, t.Name, "is not in the list of groups")
+			s.findings.add(KindLost, t.Name, "is not in the list of groups")
 			continue
 		}
 		delete(byID, k.id)
-		if name := text(r, "displayName"); name != t.Name {
-			s.found.add(Differs, t.Name, "is called "+quote(name)+" in the list of groups")
+		if name := stringAttr(r, "displayName"); name != t.Name {
+			s.findings.add(KindMismatch, t.Name, "is called "+quote(name)+" in the list of groups")
 		}
 	}
-	s.leftovers(byID, func(name string) bool {
-		return slices.ContainsFunc(s.roster.Teams, func(t Team) bool { return !t.Gone && strings.EqualFold(t.Name, name) })
+	s.reportLeftovers(byID, func(name string) bool {
+		return slices.ContainsFunc(s.roster.Teams, func(t Team) bool { return !t.Deleted && strings.EqualFold(t.Name, name) })
 	})
 }
 
-func (s *session) index(listed []resource) map[string]resource {
+func (s *session) indexSimulated(listed []resource) map[string]resource {
 	byID := make(map[string]resource, len(listed))
 	for _, r := range listed {
-		if s.own(r) {
-			byID[text(r, "id")] = r
+		if s.isSimulated(r) {
+			byID[stringAttr(r, "id")] = r
 		}
 	}
 	return byID
 }
 
-// leftovers reports resources of this directory that should not exist: duplicates, and ones that should have been deleted.
-func (s *session) leftovers(byID map[string]resource, known func(name string) bool) {
+// reportLeftovers reports resources of this directory that should not exist: duplicates, and ones that should have been deleted.
+func (s *session) reportLeftovers(byID map[string]resource, inRoster func(name string) bool) {
 	for id, r := range byID {
-		if known(called(r)) {
-			s.found.add(Doubled, called(r), "is there once more, with id "+id)
+		if inRoster(resourceName(r)) {
+			s.findings.add(KindDuplicate, resourceName(r), "is there once more, with id "+id)
 		} else {
-			s.found.add(Extra, called(r), "should not be there")
+			s.findings.add(KindExtra, resourceName(r), "should not be there")
 		}
 	}
 }
 
 // verifyEach reads every user and group by its id. Memberships are compared from both sides.
 func (s *session) verifyEach(ctx context.Context) error {
-	belongs := make([]map[string]bool, len(s.people)) // by key: ids of the user's groups
-	for i := range belongs {
-		belongs[i] = make(map[string]bool)
+	groupIDs := make([]map[string]bool, len(s.people)) // by key: ids of the user's groups
+	for i := range groupIDs {
+		groupIDs[i] = make(map[string]bool)
 	}
 	var tasks []task
 	for key := range s.roster.Teams {
 		t, k := &s.roster.Teams[key], &s.teams[key]
-		if t.Gone || k.id == "" {
+		if t.Deleted || k.id == "" {
 			continue
 		}
 		for m := range t.Members {
-			belongs[m][k.id] = true
+			groupIDs[m][k.id] = true
 		}
 		tasks = append(tasks, task{t.Name, func(ctx context.Context) error { return s.verifyMembers(ctx, key) }})
 	}
-	if err := s.phase(ctx, "verify: memberships", tasks); err != nil {
+	if err := s.runPhase(ctx, "verify: memberships", tasks); err != nil {
 		return err
 	}
 	tasks = nil
 	for key := range s.roster.People {
-		if p := &s.roster.People[key]; !p.Gone && s.people[key].id != "" {
-			tasks = append(tasks, task{p.UserName, func(ctx context.Context) error { return s.verifyUser(ctx, key, belongs[key]) }})
+		if p := &s.roster.People[key]; !p.Deleted && s.people[key].id != "" {
+			tasks = append(tasks, task{p.UserName, func(ctx context.Context) error { return s.verifyUser(ctx, key, groupIDs[key]) }})
 		}
 	}
-	return s.phase(ctx, "verify: users", tasks)
+	return s.runPhase(ctx, "verify: users", tasks)
 }
 
 func (s *session) verifyMembers(ctx context.Context, key int) error {
 	t, k := &s.roster.Teams[key], &s.teams[key]
-	r, gone, err := s.fetch(ctx, get(groupPath(k.id)))
+	r, missing, err := s.getIfExists(ctx, newGet(groupPath(k.id)))
 	if err != nil {
 		return err
 	}
-	if gone {
-		return errGone
+	if missing {
+		return errNotFound
 	}
 	ids := memberIDs(r)
-	there := make(map[string]bool, len(ids))
+	actual := make(map[string]bool, len(ids))
 	for _, id := range ids {
-		if there[id] {
-			s.found.add(Doubled, t.Name, "has the member "+id+" twice")
+		if actual[id] {
+			s.findings.add(KindDuplicate, t.Name, "has the member "+id+" twice")
 		}
-		there[id] = true
+		actual[id] = true
 	}
-	for _, m := range sorted(t.Members) {
-		if id := s.people[m].id; !there[id] {
-			s.found.add(Lost, t.Name, "lacks the member "+s.roster.People[m].UserName)
+	for _, m := range sortedKeys(t.Members) {
+		if id := s.people[m].id; !actual[id] {
+			s.findings.add(KindLost, t.Name, "lacks the member "+s.roster.People[m].UserName)
 		} else {
-			delete(there, id)
+			delete(actual, id)
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(there)) {
-		s.found.add(Extra, t.Name, "has the member "+id+", who left or never was in it")
+	for _, id := range slices.Sorted(maps.Keys(actual)) {
+		s.findings.add(KindExtra, t.Name, "has the member "+id+", who left or never was in it")
 	}
 	return nil
 }
 
-func (s *session) verifyUser(ctx context.Context, key int, belongs map[string]bool) error {
+func (s *session) verifyUser(ctx context.Context, key int, wantGroups map[string]bool) error {
 	p, k := &s.roster.People[key], &s.people[key]
-	r, gone, err := s.fetch(ctx, get(userPath(k.id)))
+	r, missing, err := s.getIfExists(ctx, newGet(userPath(k.id)))
 	if err != nil {
 		return err
 	}
-	if gone {
-		return errGone
+	if missing {
+		return errNotFound
 	}
-	s.compare(p.UserName, "its own address", s.wanted(key, true), observe(s.Dialect.people.mapping, r))
-	list, shows := r["groups"].([]any)
-	if !shows { // User.groups is not served by everybody
+	s.reportMismatches(p.UserName, "its own address", s.desiredValues(key, true), resourceValues(s.Dialect.users.mapping, r))
+	list, ok := r["groups"].([]any)
+	if !ok { // User.groups is not served by everybody
 		return nil
 	}
-	there := make(map[string]bool)
+	gotGroups := make(map[string]bool)
 	for _, entry := range list {
 		g, _ := entry.(resource)
-		there[text(g, "value")] = true
+		gotGroups[stringAttr(g, "value")] = true
 	}
-	if !maps.Equal(there, belongs) {
-		s.found.add(Differs, p.UserName, fmt.Sprintf("shows %d groups, not the %d that have the user as member", len(there), len(belongs)))
+	if !maps.Equal(gotGroups, wantGroups) {
+		s.findings.add(KindMismatch, p.UserName, fmt.Sprintf("shows %d groups, not the %d that have the user as member", len(gotGroups), len(wantGroups)))
 	}
 	return nil
 }
 
-// sweep deletes everything of this made-up directory, and nothing else.
-func (s *session) sweep(ctx context.Context, name string) error {
-	for _, path := range []string{groups, users} {
-		if path == groups && !s.Dialect.Groups() {
+// deleteSimulated deletes everything of this made-up directory, and nothing else.
+func (s *session) deleteSimulated(ctx context.Context, name string) error {
+	for _, path := range []string{groupsPath, usersPath} {
+		if path == groupsPath && !s.Dialect.SupportsGroups() {
 			continue
 		}
 		var tasks []task
-		err := s.phaseOne(ctx, name+": look for "+strings.ToLower(path[1:]), func(ctx context.Context) error {
-			listed, err := s.walk(ctx, path, verifyPage, parameter{"excludedAttributes", "members"})
+		err := s.runRequiredPhase(ctx, name+": look for "+strings.ToLower(path[1:]), func(ctx context.Context) error {
+			listed, err := s.listAll(ctx, path, verifyPageSize, parameter{"excludedAttributes", "members"})
 			for _, r := range listed {
-				if s.own(r) {
-					id := text(r, "id")
-					tasks = append(tasks, task{called(r), func(ctx context.Context) error {
-						return s.erase(ctx, path+userPath(id)[len(users):], false)
+				if s.isSimulated(r) {
+					id := stringAttr(r, "id")
+					tasks = append(tasks, task{resourceName(r), func(ctx context.Context) error {
+						return s.deleteResource(ctx, path+userPath(id)[len(usersPath):], false)
 					}})
 				}
 			}
@@ -255,7 +255,7 @@ func (s *session) sweep(ctx context.Context, name string) error {
 		if err != nil {
 			return err
 		}
-		if err := s.phase(ctx, name+": "+strings.ToLower(path[1:]), tasks); err != nil {
+		if err := s.runPhase(ctx, name+": "+strings.ToLower(path[1:]), tasks); err != nil {
 			return err
 		}
 	}

@@ -17,65 +17,65 @@ import (
 	"domicile/internal/seal"
 )
 
-// manner is how a provider's requests look and how patient it is.
-type manner struct {
-	agent       string // User-Agent; empty: none at all
-	accept      string
-	contentType string        // of bodies
-	always      bool          // the Content-Type goes with requests without a body, too
-	headers     []parameter   // further headers
-	plus        bool          // blanks in queries are "+"
-	timeout     time.Duration // of one request
-	tries       int           // of one request, before the object has to wait for its next turn
-	wait        time.Duration // before the second try; doubles
-	stall       time.Duration // after a 429 without Retry-After; 0: as after any other failure
-	deaf        bool          // to Retry-After
+// httpBehavior is how a provider's requests look and how patient it is.
+type httpBehavior struct {
+	userAgent         string // User-Agent; empty: none at all
+	accept            string
+	contentType       string        // of bodies
+	alwaysContentType bool          // the Content-Type goes with requests without a body, too
+	headers           []parameter   // further headers
+	spaceAsPlus       bool          // blanks in queries are "+"
+	timeout           time.Duration // of one request
+	maxAttempts       int           // of one request, before the object has to wait for its next turn
+	retryDelay        time.Duration // before the second try; doubles
+	throttleDelay     time.Duration // after a 429 without Retry-After; 0: as after any other failure
+	ignoresRetryAfter bool          // to Retry-After
 }
 
-// wire sends requests in one provider's manner: at most so many at once, at most so many a second.
-type wire struct {
-	manner
-	base    string
-	token   seal.Secret
-	client  *http.Client
-	slots   chan struct{} // one is taken by each request under way
-	pace    *pace
-	maxWait time.Duration
-	tally   *tally
+// scimClient sends requests in one provider's manner: at most so many at once, at most so many a second.
+type scimClient struct {
+	httpBehavior
+	base       string
+	token      seal.Secret
+	httpClient *http.Client
+	slots      chan struct{} // one is taken by each request under way
+	limiter    *rateLimiter
+	maxWait    time.Duration
+	stats      *requestStats
 }
 
-// answer is what a server said at last.
-type answer struct {
+// response is what a server said at last.
+type response struct {
 	status int
 	body   []byte
-	// unsure: an earlier try ended without a clear answer, so that this one may be told about its own doing.
-	unsure bool
+	// retried: an earlier try ended without a clear answer, so that this one may be told about its own doing.
+	retried bool
 }
 
-const maxAnswer = 128 << 20 // bytes
+const maxResponseBytes = 128 << 20 // bytes
 
 // ok reports whether the server did what it was asked.
-func (a *answer) ok() bool { return a.status >= 200 && a.status < 300 }
+func (resp *response) ok() bool { return resp.status >= 200 && resp.status < 300 }
 
 // resource reads the body, which may be empty.
-func (a *answer) resource() (resource, error) {
-	if len(a.body) == 0 {
+func (resp *response) resource() (resource, error) {
+	if len(resp.body) == 0 {
 		return resource{}, nil
 	}
 	var r resource
-	if err := json.Unmarshal(a.body, &r); err != nil {
-		return nil, fmt.Errorf("status %d with a body that is no JSON object: %w", a.status, err)
+	if err := json.Unmarshal(resp.body, &r); err != nil {
+		return nil, fmt.Errorf("status %d with a body that is no JSON object: %w", resp.status, err)
 	}
 	return r, nil
 }
 
 // detail is the explanation of a SCIM error (RFC 7644 §3.12), or the start of what came in its place.
-func (a *answer) detail() string {
+func (resp *response) detail() string {
 	var e struct{ Detail, ScimType string }
-	if json.Unmarshal(a.body, &e) == nil && e.Detail != "" {
+	if json.Unmarshal(resp.body, &e) == nil && e.Detail != "" {
 		return strings.TrimSpace(e.ScimType + " " + e.Detail)
 	}
-	return string(a.body[:min(len(a.body), 120)])
+	return string(resp.body[:min(len(resp.body), 120)])
 }
 
 // errUnavailable wraps what a later try may find better: no connection, no answer in time, 429 and 5xx.
@@ -83,134 +83,134 @@ var errUnavailable = errors.New("the server did not do it")
 
 // send sends a request until there is a clear answer or the provider's patience ends (errUnavailable). A POST is sent once:
 // whether it may be sent again is for those to say who can look whether it was done.
-func (w *wire) send(ctx context.Context, r request) (answer, error) {
-	unsure := false
-	for try := 1; ; try++ {
-		a, hint, err := w.once(ctx, r)
+func (c *scimClient) send(ctx context.Context, r request) (response, error) {
+	retried := false
+	for attempt := 1; ; attempt++ {
+		resp, retryAfter, err := c.sendOnce(ctx, r)
 		if err == nil {
-			a.unsure = unsure
-			return a, nil
+			resp.retried = retried
+			return resp, nil
 		}
 		if ctx.Err() != nil {
-			return answer{}, ctx.Err()
+			return response{}, ctx.Err()
 		}
-		unsure = true
-		if r.method == http.MethodPost || try >= w.tries {
+		retried = true
+		if r.method == http.MethodPost || attempt >= c.maxAttempts {
 			if r.method == http.MethodPost {
-				err = errors.Join(err, w.rest(ctx, 1, hint))
+				err = errors.Join(err, c.waitForRetry(ctx, 1, retryAfter))
 			}
-			return answer{}, err
+			return response{}, err
 		}
-		if err := w.rest(ctx, try, hint); err != nil {
-			return answer{}, err
+		if err := c.waitForRetry(ctx, attempt, retryAfter); err != nil {
+			return response{}, err
 		}
-		w.tally.retry()
+		c.stats.recordRetry()
 	}
 }
 
-// rest waits before the next try: what the server asked for, or what the provider does by itself.
-func (w *wire) rest(ctx context.Context, try int, hint time.Duration) error {
-	return pause.For(ctx, w.before(try, hint))
+// waitForRetry waits before the next try: what the server asked for, or what the provider does by itself.
+func (c *scimClient) waitForRetry(ctx context.Context, attempt int, retryAfter time.Duration) error {
+	return pause.For(ctx, c.backoff(attempt, retryAfter))
 }
 
-func (w *wire) before(try int, hint time.Duration) time.Duration {
-	wait := w.wait << min(try-1, 16)
-	if hint > 0 && !w.deaf {
-		wait = hint
+func (c *scimClient) backoff(attempt int, retryAfter time.Duration) time.Duration {
+	wait := c.retryDelay << min(attempt-1, 16)
+	if retryAfter > 0 && !c.ignoresRetryAfter {
+		wait = retryAfter
 	}
-	return min(wait, w.maxWait)
+	return min(wait, c.maxWait)
 }
 
-// once sends a request one time. What is worth another try is an error, with the server's Retry-After where it sent one.
-func (w *wire) once(ctx context.Context, r request) (answer, time.Duration, error) {
+// sendOnce sends a request one time. What is worth another try is an error, with the server's Retry-After where it sent one.
+func (c *scimClient) sendOnce(ctx context.Context, r request) (response, time.Duration, error) {
 	select {
-	case w.slots <- struct{}{}:
-		defer func() { <-w.slots }()
+	case c.slots <- struct{}{}:
+		defer func() { <-c.slots }()
 	case <-ctx.Done():
-		return answer{}, 0, ctx.Err()
+		return response{}, 0, ctx.Err()
 	}
-	if err := w.pace.await(ctx); err != nil {
-		return answer{}, 0, err
+	if err := c.limiter.wait(ctx); err != nil {
+		return response{}, 0, err
 	}
-	began := time.Now()
-	a, header, err := w.exchange(ctx, r)
+	start := time.Now()
+	resp, header, err := c.roundTrip(ctx, r)
 	if ctx.Err() == nil {
-		w.tally.count(r.method, a.status, time.Since(began))
+		c.stats.record(r.method, resp.status, time.Since(start))
 	}
 	switch {
 	case err != nil:
-		return answer{}, 0, fmt.Errorf("%w: %w", errUnavailable, err)
-	case a.status == http.StatusTooManyRequests || a.status >= 500 && a.status != http.StatusNotImplemented:
-		return answer{}, w.hint(a.status, header), fmt.Errorf("%w: %d %s", errUnavailable, a.status, a.detail())
+		return response{}, 0, fmt.Errorf("%w: %w", errUnavailable, err)
+	case resp.status == http.StatusTooManyRequests || resp.status >= 500 && resp.status != http.StatusNotImplemented:
+		return response{}, c.parseRetryAfter(resp.status, header), fmt.Errorf("%w: %d %s", errUnavailable, resp.status, resp.detail())
 	}
-	return a, 0, nil
+	return resp, 0, nil
 }
 
-// hint is how long the server wants to be left alone; only whole seconds are understood (RFC 9110 §10.2.3 has dates, too).
-func (w *wire) hint(status int, header http.Header) time.Duration {
+// parseRetryAfter is how long the server wants to be left alone; only whole seconds are understood (RFC 9110 §10.2.3 has dates, too).
+func (c *scimClient) parseRetryAfter(status int, header http.Header) time.Duration {
 	if seconds, err := strconv.Atoi(header.Get("Retry-After")); err == nil && seconds > 0 {
 		return time.Duration(seconds) * time.Second
 	}
 	if status == http.StatusTooManyRequests {
-		return w.stall
+		return c.throttleDelay
 	}
 	return 0
 }
 
-func (w *wire) exchange(ctx context.Context, r request) (answer, http.Header, error) {
-	ctx, cancel := context.WithTimeout(ctx, w.timeout)
+func (c *scimClient) roundTrip(ctx context.Context, r request) (response, http.Header, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	var body io.Reader
 	if r.body != nil {
 		raw, err := json.Marshal(r.body)
 		if err != nil {
-			return answer{}, nil, err
+			return response{}, nil, err
 		}
 		body = bytes.NewReader(raw)
 	}
-	req, err := http.NewRequestWithContext(ctx, r.method, w.base+r.target(w.plus), body)
+	req, err := http.NewRequestWithContext(ctx, r.method, c.base+r.requestURI(c.spaceAsPlus), body)
 	if err != nil {
-		return answer{}, nil, err
+		return response{}, nil, err
 	}
-	w.dress(req)
-	resp, err := w.client.Do(req)
+	c.setHeaders(req)
+	resp, err := c.httpClient.Do(req)
 	if err != nil {
-		return answer{}, nil, err
+		return response{}, nil, err
 	}
 	defer resp.Body.Close()
-	raw, err := readAll(resp)
+	raw, err := readBody(resp)
 	if err != nil {
-		return answer{}, nil, fmt.Errorf("the answer broke off: %w", err)
+		return response{}, nil, fmt.Errorf("the answer broke off: %w", err)
 	}
-	return answer{status: resp.StatusCode, body: raw}, resp.Header, nil
+	return response{status: resp.StatusCode, body: raw}, resp.Header, nil
 }
 
-// dress gives a request the provider's headers. An empty User-Agent keeps the client from naming itself.
-func (w *wire) dress(req *http.Request) {
-	req.Header.Set("Authorization", "Bearer "+w.token.Reveal())
-	req.Header.Set("User-Agent", w.agent)
-	req.Header.Set("Accept", w.accept)
-	for _, h := range w.headers {
+// setHeaders gives a request the provider's headers. An empty User-Agent keeps the client from naming itself.
+func (c *scimClient) setHeaders(req *http.Request) {
+	req.Header.Set("Authorization", "Bearer "+c.token.Reveal())
+	req.Header.Set("User-Agent", c.userAgent)
+	req.Header.Set("Accept", c.accept)
+	for _, h := range c.headers {
 		req.Header.Set(h.name, h.value)
 	}
-	if req.Body != nil || w.always {
-		req.Header.Set("Content-Type", w.contentType)
+	if req.Body != nil || c.alwaysContentType {
+		req.Header.Set("Content-Type", c.contentType)
 	}
 }
 
-// readAll reads an answer. Who asks for gzip by name, as some providers do, must unpack it.
-func readAll(resp *http.Response) ([]byte, error) {
+// readBody reads an answer. Who asks for gzip by name, as some providers do, must unpack it.
+func readBody(resp *http.Response) ([]byte, error) {
 	var body io.Reader = resp.Body
 	if resp.Header.Get("Content-Encoding") == "gzip" {
-		unpacked, err := gzip.NewReader(resp.Body)
+		zr, err := gzip.NewReader(resp.Body)
 		if err != nil {
 			return nil, err
 		}
-		body = unpacked
+		body = zr
 	}
-	raw, err := io.ReadAll(io.LimitReader(body, maxAnswer+1))
-	if err == nil && len(raw) > maxAnswer {
-		err = fmt.Errorf("more than %d bytes", maxAnswer)
+	raw, err := io.ReadAll(io.LimitReader(body, maxResponseBytes+1))
+	if err == nil && len(raw) > maxResponseBytes {
+		err = fmt.Errorf("more than %d bytes", maxResponseBytes)
 	}
 	return raw, err
 }

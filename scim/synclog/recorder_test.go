@@ -16,41 +16,41 @@ import (
 	"domicile/internal/seal"
 )
 
-// archive is a ledger that remembers what was proposed to it.
-type archive struct {
+// spyLedger is a ledger that remembers what was proposed to it.
+type spyLedger struct {
 	*fsmtest.Ledger
 	t testing.TB
 
-	mu    sync.Mutex
-	asked []command.Command
+	mu       sync.Mutex
+	proposed []command.Command
 }
 
-func newArchive(t testing.TB, organizations ...directory.OrganizationID) *archive {
-	a := &archive{t: t, Ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)}
-	a.Before(func(c command.Command) error {
+func newSpyLedger(t testing.TB, organizations ...directory.OrganizationID) *spyLedger {
+	a := &spyLedger{t: t, Ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)}
+	a.BeforeApply(func(c command.Command) error {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		a.asked = append(a.asked, c)
+		a.proposed = append(a.proposed, c)
 		return nil
 	})
 	for _, org := range organizations {
-		a.Must(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+		a.MustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 			Slug: string(org), Name: string(org), Profile: directory.ProfileInterop, RootEmail: "root@" + string(org) + ".example",
 		}})
 	}
 	return a
 }
 
-// took returns the commands since it was last asked.
-func (a *archive) took() []command.Command {
+// takeCommands returns the commands since it was last asked.
+func (a *spyLedger) takeCommands() []command.Command {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	asked := a.asked
-	a.asked = nil
-	return asked
+	commands := a.proposed
+	a.proposed = nil
+	return commands
 }
 
-func (a *archive) rows(org directory.OrganizationID) []*directory.SyncRow {
+func (a *spyLedger) rows(org directory.OrganizationID) []*directory.SyncRow {
 	o, _ := a.FSM.View().Organization(org)
 	var rows []*directory.SyncRow
 	for row := range o.SyncLog() {
@@ -59,38 +59,38 @@ func (a *archive) rows(org directory.OrganizationID) []*directory.SyncRow {
 	return rows // newest first
 }
 
-// stopped is a recorder whose clock stands still until it is moved, and that flushes only when it is told.
-type stopped struct {
+// manualRecorder is a recorder whose clock stands still until it is moved, and that flushes only when it is told.
+type manualRecorder struct {
 	*Recorder
-	*archive
+	*spyLedger
 }
 
-func newStopped(t testing.TB, organizations ...directory.OrganizationID) *stopped {
-	s := &stopped{archive: newArchive(t, organizations...)}
+func newManualRecorder(t testing.TB, organizations ...directory.OrganizationID) *manualRecorder {
+	s := &manualRecorder{spyLedger: newSpyLedger(t, organizations...)}
 	s.Stop(time.Now())
-	s.Recorder = NewRecorder(s.archive, s.Now, nil)
+	s.Recorder = NewRecorder(s.spyLedger, s.Now, nil)
 	return s
 }
 
 // tick flushes as Run does every second.
-func (s *stopped) tick() { s.flush(s.t.Context(), false); s.Advance(time.Second) }
+func (s *manualRecorder) tick() { s.flush(s.t.Context(), false); s.Advance(time.Second) }
 
-func failure(n int) directory.SyncRow {
+func failureRow(n int) directory.SyncRow {
 	return directory.SyncRow{Status: 400, Detail: fmt.Sprintf("failure %d", n), SyncNote: directory.SyncNote{Method: directory.SyncPost}}
 }
 
-func TestRecorderFailures(t *testing.T) {
-	s := newStopped(t, "acme", "globex")
-	s.Add("acme", failure(1))
-	s.Add("globex", failure(2))
-	s.Add("acme", failure(3))
-	s.Add("gone", failure(4))
-	if asked := s.took(); len(asked) != 0 {
-		t.Errorf("%d commands before a flush", len(asked))
+func TestRecorder_writesFailuresOnFlush(t *testing.T) {
+	s := newManualRecorder(t, "acme", "globex")
+	s.Add("acme", failureRow(1))
+	s.Add("globex", failureRow(2))
+	s.Add("acme", failureRow(3))
+	s.Add("gone", failureRow(4))
+	if commands := s.takeCommands(); len(commands) != 0 {
+		t.Errorf("%d commands before a flush", len(commands))
 	}
 	s.tick()
-	if asked := s.took(); len(asked) != 3 {
-		t.Errorf("%d commands, want one for each organization", len(asked))
+	if commands := s.takeCommands(); len(commands) != 3 {
+		t.Errorf("%d commands, want one for each organization", len(commands))
 	}
 	rows := s.rows("acme")
 	if len(rows) != 2 || rows[1].Detail != "failure 1" || rows[0].Detail != "failure 3" || rows[0].At == 0 || !rows[0].Failed() {
@@ -100,18 +100,18 @@ func TestRecorderFailures(t *testing.T) {
 		t.Error("globex lacks its row")
 	}
 	s.tick()
-	if asked := s.took(); len(asked) != 0 || s.waiting != 0 || len(s.failures) != 0 {
-		t.Errorf("afterwards %d commands, %d rows, %d organizations", len(asked), s.waiting, len(s.failures))
+	if commands := s.takeCommands(); len(commands) != 0 || s.buffered != 0 || len(s.failures) != 0 {
+		t.Errorf("afterwards %d commands, %d rows, %d organizations", len(commands), s.buffered, len(s.failures))
 	}
 }
 
-// TestRecorderFlood: an organization gets so many rows a second, and a count of the rest; its neighbour is not touched.
-func TestRecorderFlood(t *testing.T) {
-	s := newStopped(t, "acme", "globex")
+// TestRecorder_limitsRowsPerOrganization: an organization gets so many rows a second, and a count of the rest; its neighbour is not touched.
+func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
+	s := newManualRecorder(t, "acme", "globex")
 	for i := range 100 {
-		s.Add("acme", failure(i))
+		s.Add("acme", failureRow(i))
 	}
-	s.Add("globex", failure(1))
+	s.Add("globex", failureRow(1))
 	s.tick()
 	rows := s.rows("acme")
 	if len(rows) != failuresPerSecond || rows[0].Detail != "failure 19 (and 80 more like it)" || rows[1].Detail != "failure 18" {
@@ -122,11 +122,11 @@ func TestRecorderFlood(t *testing.T) {
 	}
 	// The next second begins anew. Those that come when the second's rows are gone are told of in the second after.
 	for i := range failuresPerSecond {
-		s.Add("acme", failure(i))
+		s.Add("acme", failureRow(i))
 	}
 	s.flush(t.Context(), false)
-	s.Add("acme", failure(98))
-	s.Add("acme", failure(99))
+	s.Add("acme", failureRow(98))
+	s.Add("acme", failureRow(99))
 	s.flush(t.Context(), false)
 	if rows := s.rows("acme"); len(rows) != 2*failuresPerSecond {
 		t.Errorf("%d rows after a second", len(rows))
@@ -136,16 +136,16 @@ func TestRecorderFlood(t *testing.T) {
 	if rows := s.rows("acme"); len(rows) != 2*failuresPerSecond+1 || rows[0].Detail != "failure 99 (and 1 more like it)" {
 		t.Errorf("%d rows, the last is %q", len(rows), rows[0].Detail)
 	}
-	if long := withMore(strings.Repeat("ü", 300), 7); len(long) > maxDetail || !strings.HasSuffix(long, "ü (and 7 more like it)") {
+	if long := appendSuppressedCount(strings.Repeat("ü", 300), 7); len(long) > maxDetail || !strings.HasSuffix(long, "ü (and 7 more like it)") {
 		t.Errorf("%d bytes: %s", len(long), long)
 	}
 }
 
-// TestRecorderBounds: what waits is bounded, and so is each command.
-func TestRecorderBounds(t *testing.T) {
-	s := newStopped(t)
-	s.Cut(true)
-	row := failure(1)
+// TestRecorder_limitsBufferAndCommandSize: what waits is bounded, and so is each command.
+func TestRecorder_limitsBufferAndCommandSize(t *testing.T) {
+	s := newManualRecorder(t)
+	s.SetUnavailable(true)
+	row := failureRow(1)
 	row.Document = strings.Repeat("x", directory.MaxSyncDocument)
 	for org := range 200 {
 		for range failuresPerSecond {
@@ -154,16 +154,16 @@ func TestRecorderBounds(t *testing.T) {
 	}
 	s.tick()
 	s.Add("late", row)
-	if s.waiting != maxFailures {
-		t.Errorf("%d rows wait", s.waiting)
+	if s.buffered != maxFailures {
+		t.Errorf("%d rows wait", s.buffered)
 	}
-	s.Cut(false)
-	s.took()
-	for s.waiting > 0 { // a busy machine needs more than one, and sends a command again that was cut off
+	s.SetUnavailable(false)
+	s.takeCommands()
+	for s.buffered > 0 { // a busy machine needs more than one, and sends a command again that was cut off
 		s.tick()
 	}
 	rows, sent := 0, map[command.RequestID]bool{}
-	for _, c := range s.took() {
+	for _, c := range s.takeCommands() {
 		if !sent[c.RequestID] {
 			rows += len(c.Payload.(*command.AppendSyncLog).Rows)
 		}
@@ -177,41 +177,41 @@ func TestRecorderBounds(t *testing.T) {
 	}
 }
 
-// TestRecorderLeftOut: a provider that sends the same for everybody has one row a cycle for what is left out of it.
-func TestRecorderLeftOut(t *testing.T) {
-	s := newStopped(t, "acme", "globex")
-	passed := func(org directory.OrganizationID, names ...string) {
+// TestRecorder_logsIgnoredNamesOncePerCycle: a provider that sends the same for everybody has one row a cycle for what is left out of it.
+func TestRecorder_logsIgnoredNamesOncePerCycle(t *testing.T) {
+	s := newManualRecorder(t, "acme", "globex")
+	addIgnored := func(org directory.OrganizationID, names ...string) {
 		s.Add(org, directory.SyncRow{SyncNote: directory.SyncNote{Method: directory.SyncPut, LeftOut: names}})
 	}
 	for range 3 {
-		passed("acme", "shoe")
-		passed("acme", "shoe", "hat")
-		passed("globex", "shoe")
-		s.Add("globex", failure(1))
+		addIgnored("acme", "shoe")
+		addIgnored("acme", "shoe", "hat")
+		addIgnored("globex", "shoe")
+		s.Add("globex", failureRow(1))
 	}
 	s.Flush(t.Context())
 	if acme, globex := len(s.rows("acme")), len(s.rows("globex")); acme != 2 || globex != 4 {
 		t.Errorf("%d and %d rows", acme, globex)
 	}
-	passed("acme", "shoe")
+	addIgnored("acme", "shoe")
 	s.Flush(t.Context())
 	if acme := len(s.rows("acme")); acme != 3 {
 		t.Errorf("%d rows after another cycle", acme)
 	}
 }
 
-// TestRecorderRetries: what the ledger could not take is kept, and what it took without saying so is not written twice.
-func TestRecorderRetries(t *testing.T) {
-	s := newStopped(t, "acme")
-	s.Cut(true)
-	s.Add("acme", failure(1))
+// TestRecorder_retriesWithoutDuplicates: what the ledger could not take is kept, and what it took without saying so is not written twice.
+func TestRecorder_retriesWithoutDuplicates(t *testing.T) {
+	s := newManualRecorder(t, "acme")
+	s.SetUnavailable(true)
+	s.Add("acme", failureRow(1))
 	s.tick()
-	s.Add("acme", failure(2))
+	s.Add("acme", failureRow(2))
 	s.tick()
-	s.Cut(false)
-	s.After(func(command.Command) error { return directory.Unavailable(time.Second, nil, "the answer was lost") })
+	s.SetUnavailable(false)
+	s.AfterApply(func(command.Command) error { return directory.Unavailable(time.Second, nil, "the answer was lost") })
 	s.tick()
-	s.After(nil)
+	s.AfterApply(nil)
 	s.tick()
 	rows := s.rows("acme")
 	if len(rows) != 2 || rows[1].Detail != "failure 1" || rows[0].Detail != "failure 2" {
@@ -219,14 +219,14 @@ func TestRecorderRetries(t *testing.T) {
 	}
 }
 
-func token(a *archive, org directory.OrganizationID, id string) {
-	a.Must(org, &command.CreateToken{Tokens: []command.NewToken{{
+func createToken(a *spyLedger, org directory.OrganizationID, id string) {
+	a.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
 		ID: directory.TokenID(id), Hash: seal.HashToken(id), Name: id,
 	}}})
 }
 
-// uses counts the uses in commands.
-func uses(t *testing.T, commands []command.Command) int {
+// countUses counts the uses in commands.
+func countUses(t *testing.T, commands []command.Command) int {
 	t.Helper()
 	n := 0
 	for _, c := range commands {
@@ -240,24 +240,24 @@ func uses(t *testing.T, commands []command.Command) int {
 	return n
 }
 
-func TestRecorderUses(t *testing.T) {
-	s := newStopped(t, "acme", "globex")
-	token(s.archive, "acme", "one")
-	token(s.archive, "globex", "two")
-	s.took()
+func TestRecorder_writesLatestTokenUse(t *testing.T) {
+	s := newManualRecorder(t, "acme", "globex")
+	createToken(s.spyLedger, "acme", "one")
+	createToken(s.spyLedger, "globex", "two")
+	s.takeCommands()
 	at := directory.Time(s.Now().UnixMicro())
 	for i := range 1000 {
-		s.Used("acme", "one", at+directory.Time(i), fmt.Sprintf("192.0.2.%d", i%250))
+		s.RecordUse("acme", "one", at+directory.Time(i), fmt.Sprintf("192.0.2.%d", i%250))
 	}
-	s.Used("globex", "two", at+5, "2001:db8::1")
-	s.Used("globex", "two", at, "192.0.2.1") // older
+	s.RecordUse("globex", "two", at+5, "2001:db8::1")
+	s.RecordUse("globex", "two", at, "192.0.2.1") // older
 	s.tick()
-	if asked := s.took(); len(asked) != 0 {
-		t.Errorf("%d commands before the minute is over", len(asked))
+	if commands := s.takeCommands(); len(commands) != 0 {
+		t.Errorf("%d commands before the minute is over", len(commands))
 	}
 	s.flush(t.Context(), true)
-	if asked := s.took(); len(asked) != 1 || uses(t, asked) != 2 {
-		t.Errorf("commands %v", asked)
+	if commands := s.takeCommands(); len(commands) != 1 || countUses(t, commands) != 2 {
+		t.Errorf("commands %v", commands)
 	}
 	one, _ := s.FSM.View().TokenByHash(seal.HashToken("one"))
 	two, _ := s.FSM.View().TokenByHash(seal.HashToken("two"))
@@ -265,88 +265,88 @@ func TestRecorderUses(t *testing.T) {
 		t.Errorf("tokens %+v, %+v", one, two)
 	}
 	s.flush(t.Context(), true)
-	if asked := s.took(); len(asked) != 0 || len(s.uses) != 0 {
-		t.Errorf("idle tokens cost %d commands and %d entries", len(asked), len(s.uses))
+	if commands := s.takeCommands(); len(commands) != 0 || len(s.uses) != 0 {
+		t.Errorf("idle tokens cost %d commands and %d entries", len(commands), len(s.uses))
 	}
 }
 
-// TestRecorderManyUses: where many tokens are used they are reported early, and then not again before a minute is over.
-func TestRecorderManyUses(t *testing.T) {
-	s := newStopped(t)
+// TestRecorder_reportsManyTokensEarly: where many tokens are used they are reported early, and then not again before a minute is over.
+func TestRecorder_reportsManyTokensEarly(t *testing.T) {
+	s := newManualRecorder(t)
 	use := func(n int, at directory.Time) {
 		for i := range n {
-			s.Used("acme", directory.TokenID(fmt.Sprint(i)), at, "")
+			s.RecordUse("acme", directory.TokenID(fmt.Sprint(i)), at, "")
 		}
 	}
 	use(command.MaxTokenUses-1, 1)
 	s.tick()
-	if asked := s.took(); len(asked) != 0 {
+	if commands := s.takeCommands(); len(commands) != 0 {
 		t.Error("too early")
 	}
 	use(command.MaxTokenUses+1, 2)
 	select {
-	case <-s.hurry:
+	case <-s.flushNow:
 	default:
 		t.Error("nobody was woken")
 	}
 	s.tick()
-	if asked := s.took(); len(asked) != 2 || uses(t, asked) != command.MaxTokenUses+1 {
-		t.Errorf("%d commands", len(asked))
+	if commands := s.takeCommands(); len(commands) != 2 || countUses(t, commands) != command.MaxTokenUses+1 {
+		t.Errorf("%d commands", len(commands))
 	}
 	use(command.MaxTokenUses+1, 3)
 	s.tick()
 	s.flush(t.Context(), true) // the minute in which they were reported already
-	if asked := s.took(); len(asked) != 0 {
-		t.Errorf("reported again: %d", uses(t, asked))
+	if commands := s.takeCommands(); len(commands) != 0 {
+		t.Errorf("reported again: %d", countUses(t, commands))
 	}
 	use(10, 4)
 	s.flush(t.Context(), true)
-	if asked := s.took(); uses(t, asked) != command.MaxTokenUses+1 {
-		t.Errorf("the minute after: %d", uses(t, asked))
+	if commands := s.takeCommands(); countUses(t, commands) != command.MaxTokenUses+1 {
+		t.Errorf("the minute after: %d", countUses(t, commands))
 	}
 	for i := range maxUsedTokens + 10 {
-		s.Used("acme", directory.TokenID(fmt.Sprint("x", i)), 5, "")
+		s.RecordUse("acme", directory.TokenID(fmt.Sprint("x", i)), 5, "")
 	}
 	if len(s.uses) != maxUsedTokens {
 		t.Errorf("%d tokens are remembered", len(s.uses))
 	}
 }
 
-// election is a ledger that has no leader for three seconds.
-type election struct{ *archive }
+// leaderlessLedger is a ledger that has no leader for three seconds.
+type leaderlessLedger struct{ *spyLedger }
 
-func (e election) Propose(ctx context.Context, c command.Command) (command.Result, error) {
+func (e leaderlessLedger) Propose(ctx context.Context, c command.Command) (command.Result, error) {
 	select {
 	case <-ctx.Done():
 		return command.Result{}, directory.Unavailable(time.Second, ctx.Err(), "the region has no leader")
 	case <-time.After(3 * time.Second):
-		return e.archive.Propose(ctx, c)
+		return e.spyLedger.Propose(ctx, c)
 	}
 }
 
-// TestRecorderFlush_election: what waits when a node stops is written once the region has a leader, or given up when the node has
+// TestRecorder_flushWaitsForLeader: what waits when a node stops is written once the region has a leader, or given up when the node has
 // to go.
-func TestRecorderFlush_election(t *testing.T) {
-	for allowed, want := range map[time.Duration]int{time.Minute: 1, time.Second: 0} {
+func TestRecorder_flushWaitsForLeader(t *testing.T) {
+	for timeout, want := range map[time.Duration]int{time.Minute: 1, time.Second: 0} {
 		synctest.Test(t, func(t *testing.T) {
-			a := newArchive(t, "acme")
-			r := NewRecorder(election{a}, time.Now, nil)
-			r.Add("acme", failure(1))
-			ctx, cancel := context.WithTimeout(t.Context(), allowed)
+			a := newSpyLedger(t, "acme")
+			r := NewRecorder(leaderlessLedger{a}, time.Now, nil)
+			r.Add("acme", failureRow(1))
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
-			begun := time.Now()
+			start := time.Now()
 			r.Flush(ctx)
-			if rows, took := len(a.rows("acme")), time.Since(begun); rows != want || took > min(allowed, 3*time.Second) {
-				t.Errorf("%d rows after %s, with %s to go", rows, took, allowed)
+			if rows, elapsed := len(a.rows("acme")), time.Since(start); rows != want || elapsed > min(timeout, 3*time.Second) {
+				t.Errorf("%d rows after %s, with %s to go", rows, elapsed, timeout)
 			}
 		})
 	}
 }
 
-// TestRecorderRun: flushes come by themselves, and the last one takes what is left.
-func TestRecorderRun(t *testing.T) {
-	a := newArchive(t, "acme")
-	token(a, "acme", "one")
+// TestRecorder_flushesInBackground: flushes come by themselves, and the last one takes what is left.
+func TestRecorder_flushesInBackground(t *testing.T) {
+	a := newSpyLedger(t, "acme")
+	createToken(a, "acme", "one")
 	r := NewRecorder(a, time.Now, nil)
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -355,8 +355,8 @@ func TestRecorderRun(t *testing.T) {
 	for range 4 {
 		writing.Go(func() {
 			for i := range 50 {
-				r.Add("acme", failure(i))
-				r.Used("acme", "one", directory.Time(time.Now().Add(-time.Second).UnixMicro()), "192.0.2.1")
+				r.Add("acme", failureRow(i))
+				r.RecordUse("acme", "one", directory.Time(time.Now().Add(-time.Second).UnixMicro()), "192.0.2.1")
 			}
 		})
 	}
@@ -374,21 +374,21 @@ func TestRecorderRun(t *testing.T) {
 	}
 }
 
-func TestRecorderNil(t *testing.T) {
+func TestRecorder_acceptsNilReceiver(t *testing.T) {
 	var r *Recorder
-	r.Add("acme", failure(1))
-	r.Used("acme", "one", 1, "")
+	r.Add("acme", failureRow(1))
+	r.RecordUse("acme", "one", 1, "")
 	r.Flush(t.Context())
 }
 
 func BenchmarkRecorderUsed(b *testing.B) {
-	r := NewRecorder(newArchive(b), time.Now, nil)
+	r := NewRecorder(newSpyLedger(b), time.Now, nil)
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {
 		at := directory.Time(1)
 		for pb.Next() {
 			at++
-			r.Used("acme", "one", at, "192.0.2.1")
+			r.RecordUse("acme", "one", at, "192.0.2.1")
 		}
 	})
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// bookOf reads a run in which these tests passed, in the order of go test: those above others come after them.
-func bookOf(t *testing.T, lines ...string) *book {
+// parseResults reads a run in which these tests passed, in the order of go test: those above others come after them.
+func parseResults(t *testing.T, lines ...string) *testResults {
 	t.Helper()
 	var text strings.Builder
 	for _, line := range lines {
@@ -16,15 +16,15 @@ func bookOf(t *testing.T, lines ...string) *book {
 		pkg, name, _ := strings.Cut(test, " ")
 		fmt.Fprintf(&text, `{"Action":%q,"Package":"domicile/%s","Test":%q}`+"\n", action, pkg, name)
 	}
-	b := newBook()
-	if err := b.read(strings.NewReader(text.String())); err != nil {
+	results := newTestResults()
+	if err := results.read(strings.NewReader(text.String())); err != nil {
 		t.Fatal(err)
 	}
-	return b
+	return results
 }
 
-func TestJudge(t *testing.T) {
-	replay := row{"20", "replay", []proof{{httpapi, "TestAttack20_replay", 1}, {e2e, "TestAttack20_twoNodes", 2}, {httpapi, "TestAttacks_answers/20_", 1}}}
+func TestEvaluate_countsLeafTests(t *testing.T) {
+	replay := row{"20", "replay", []testRef{{httpapi, "TestAttack20_replay", 1}, {e2e, "TestAttack20_twoNodes", 2}, {httpapi, "TestAttacks_answers/20_", 1}}}
 	all := []string{
 		"run httpapi TestAttack20_replay", "pass httpapi TestAttack20_replay",
 		"pass test/e2e TestAttack20_twoNodes/one", "pass test/e2e TestAttack20_twoNodes/other", "pass test/e2e TestAttack20_twoNodes",
@@ -47,7 +47,7 @@ func TestJudge(t *testing.T) {
 		{"nothing ran", nil, "LESS  0, see below", 3},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			v := bookOf(t, test.lines...).judge(replay)
+			v := parseResults(t, test.lines...).evaluate(replay)
 			if v.String() != test.want || v.ok() != strings.HasPrefix(test.want, "ok") || len(v.missing) != test.missing {
 				t.Errorf("%s, missing %q; want %s", v, v.missing, test.want)
 			}
@@ -56,28 +56,28 @@ func TestJudge(t *testing.T) {
 }
 
 // A test that is named after an attack and that no line asks for would not be missed.
-func TestStrays(t *testing.T) {
-	b := bookOf(t,
+func TestUnlistedTests_findsTestsWithoutARow(t *testing.T) {
+	results := parseResults(t,
 		"pass httpapi TestAttack20_replay", "pass oidc TestAttack20_replay", "pass httpapi TestAttack99_new", "pass httpapi TestAttack_prefetch",
-		"pass httpapi TestAttacks_answersOfTheProvider/07_iat_ahead", "pass httpapi TestAttacks_answersOfTheProvider/77_new",
+		"pass httpapi TestAttacks_idpResponses/07_iat_ahead", "pass httpapi TestAttacks_idpResponses/77_new",
 		"pass httpapi TestOIDF_formPost/oidcc-client-test", "pass httpapi TestOIDF_formPost/oidcc-client-test-missing-aud",
-		"pass httpapi TestAttack36_deactivationUnderRequests",
+		"pass httpapi TestAttack36_deactivationUnderLoad",
 	)
 	want := []string{
-		"httpapi TestAttack36_deactivationUnderRequests", "httpapi TestAttack99_new", "httpapi TestAttacks_answersOfTheProvider/77_new",
+		"httpapi TestAttack36_deactivationUnderLoad", "httpapi TestAttack99_new", "httpapi TestAttacks_idpResponses/77_new",
 		"httpapi TestOIDF_formPost/oidcc-client-test-missing-aud", "oidc TestAttack20_replay",
 	}
-	if got := b.strays(); !slices.Equal(got, want) {
+	if got := results.unlistedTests(); !slices.Equal(got, want) {
 		t.Errorf("strays %q", got)
 	}
 }
 
 // Numbers are stable names, and each has a title of its own and a proof.
-func TestCases(t *testing.T) {
+func TestCases_haveUniqueTitlesAndTests(t *testing.T) {
 	titles := map[string]bool{}
 	for _, r := range attackRows() {
-		if r.title == "" || titles[r.title] || len(r.proofs) == 0 {
-			t.Errorf("%s: %q with %d proofs", r.name, r.title, len(r.proofs))
+		if r.title == "" || titles[r.title] || len(r.tests) == 0 {
+			t.Errorf("%s: %q with %d proofs", r.name, r.title, len(r.tests))
 		}
 		titles[r.title] = true
 	}
@@ -85,8 +85,8 @@ func TestCases(t *testing.T) {
 		t.Errorf("%d titles for %d numbers", len(titles), len(cases)-1)
 	}
 	var out strings.Builder
-	if err := report(&out, newBook()); err == nil || !strings.Contains(out.String(), "attacks 0/60   modules of the OpenID Foundation 0/56") ||
-		!strings.Contains(out.String(), "missing: 36 test/e2e TestAttack36_deactivationUnderRequests: 0 of 1") {
+	if err := report(&out, newTestResults()); err == nil || !strings.Contains(out.String(), "attacks 0/60   modules of the OpenID Foundation 0/56") ||
+		!strings.Contains(out.String(), "missing: 36 test/e2e TestAttack36_deactivationUnderLoad: 0 of 1") {
 		t.Errorf("%v\n%s", err, out.String())
 	}
 }

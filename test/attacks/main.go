@@ -32,48 +32,48 @@ func run(ctx context.Context) error {
 	if err := command.Start(); err != nil {
 		return err
 	}
-	b := newBook()
-	err = errors.Join(b.read(out), command.Wait())
-	return errors.Join(report(os.Stdout, b), err)
+	results := newTestResults()
+	err = errors.Join(results.read(out), command.Wait())
+	return errors.Join(report(os.Stdout, results), err)
 }
 
 // report shows the tables, what is missing of them and what failed, and is an error unless all is well.
-func report(out io.Writer, b *book) error {
+func report(out io.Writer, results *testResults) error {
 	var missing []string
 	certified, modules := 0, 0
-	table := func(title string, rows []row) int {
-		good := 0
+	printTable := func(title string, rows []row) int {
+		passed := 0
 		fmt.Fprintf(out, "%s\n", title)
 		for _, r := range rows {
-			v := b.judge(r)
+			v := results.evaluate(r)
 			if v.ok() {
-				good++
+				passed++
 			}
 			missing = append(missing, v.missing...)
 			fmt.Fprintf(out, "%2s  %-72s %s\n", r.name, r.title, v)
 		}
 		fmt.Fprintln(out)
-		return good
+		return passed
 	}
-	attacks := table("Attacks", attackRows())
+	attacks := printTable("Attacks", attackRows())
 	for _, p := range plans {
-		certified += table("OpenID Foundation, "+p.name, p.rows())
+		certified += printTable("OpenID Foundation, "+p.name, p.rows())
 		modules += len(p.modules)
 	}
 	for _, text := range missing {
 		fmt.Fprintln(out, "missing:", text)
 	}
-	strays := b.strays()
-	for _, name := range strays {
+	unlisted := results.unlistedTests()
+	for _, name := range unlisted {
 		fmt.Fprintln(out, "in no line:", name)
 	}
-	for _, name := range b.failed {
-		if text, ok := b.output[name]; ok {
+	for _, name := range results.failed {
+		if text, ok := results.output[name]; ok {
 			fmt.Fprintf(out, "\n%s\n%s", name, text)
 		}
 	}
 	fmt.Fprintf(out, "\nattacks %d/%d   modules of the OpenID Foundation %d/%d\n", attacks, len(cases)-1, certified, modules)
-	if attacks < len(cases)-1 || certified < modules || len(strays)+len(b.failed) > 0 {
+	if attacks < len(cases)-1 || certified < modules || len(unlisted)+len(results.failed) > 0 {
 		return errors.New("not every test that a line needs has passed")
 	}
 	return nil
@@ -87,44 +87,44 @@ type event struct {
 	Output  string
 }
 
-// book holds what became of the tests. Their names are the package and the name, as in "oidc TestX/case".
-type book struct {
-	passed map[string]bool             // false: failed or was skipped
-	above  map[string]bool             // has tests below it
-	output map[string]*strings.Builder // of those that have not passed
-	failed []string
+// testResults holds what became of the tests. Their names are the package and the name, as in "oidc TestX/case".
+type testResults struct {
+	passed      map[string]bool             // false: failed or was skipped
+	hasSubtests map[string]bool             // has tests below it
+	output      map[string]*strings.Builder // of those that have not passed
+	failed      []string
 }
 
-func newBook() *book {
-	return &book{passed: map[string]bool{}, above: map[string]bool{}, output: map[string]*strings.Builder{}}
+func newTestResults() *testResults {
+	return &testResults{passed: map[string]bool{}, hasSubtests: map[string]bool{}, output: map[string]*strings.Builder{}}
 }
 
-func (b *book) read(out io.Reader) error {
-	lines := json.NewDecoder(out)
+func (tr *testResults) read(out io.Reader) error {
+	decoder := json.NewDecoder(out)
 	for {
 		var e event
-		if err := lines.Decode(&e); errors.Is(err, io.EOF) {
+		if err := decoder.Decode(&e); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return err
 		}
-		b.note(e)
+		tr.record(e)
 	}
 }
 
-func (b *book) note(e event) {
+func (tr *testResults) record(e event) {
 	name := strings.TrimPrefix(e.Package, "domicile/") + " " + e.Test
 	switch e.Action {
 	case "output":
-		if b.output[name] == nil {
-			b.output[name] = new(strings.Builder)
+		if tr.output[name] == nil {
+			tr.output[name] = new(strings.Builder)
 		}
-		b.output[name].WriteString(e.Output)
+		tr.output[name].WriteString(e.Output)
 		return
 	case "fail":
-		b.failed = append(b.failed, name)
+		tr.failed = append(tr.failed, name)
 	case "pass":
-		delete(b.output, name)
+		delete(tr.output, name)
 	case "skip":
 	default:
 		return
@@ -132,10 +132,10 @@ func (b *book) note(e event) {
 	if e.Test == "" {
 		return // a whole package
 	}
-	b.passed[name] = e.Action == "pass"
+	tr.passed[name] = e.Action == "pass"
 	for i, c := range name {
 		if c == '/' && strings.Contains(name[:i], " ") { // not of the package
-			b.above[name[:i]] = true
+			tr.hasSubtests[name[:i]] = true
 		}
 	}
 }

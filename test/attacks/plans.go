@@ -82,7 +82,7 @@ var plans = []plan{
 func (p plan) rows() []row {
 	rows := make([]row, len(p.modules))
 	for i, module := range p.modules {
-		rows[i] = row{"", module, []proof{{httpapi, p.test + "/" + module, 1}}}
+		rows[i] = row{"", module, []testRef{{httpapi, p.test + "/" + module, 1}}}
 	}
 	return rows
 }

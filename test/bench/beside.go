@@ -15,9 +15,9 @@ import (
 type products []*product
 
 // startProducts returns what it has started, also with an error.
-func startProducts(ctx context.Context, s settings, dir string, people int) (all products, err error) {
+func startProducts(ctx context.Context, s settings, dir string, users int) (all products, err error) {
 	for i, binary := range slices.DeleteFunc([]string{s.binary, s.beside}, func(path string) bool { return path == "" }) {
-		p, err := startProduct(ctx, binary, filepath.Join(dir, strconv.Itoa(i)), people)
+		p, err := startProduct(ctx, binary, filepath.Join(dir, strconv.Itoa(i)), users)
 		if p != nil {
 			p.label = []string{"", "beside: "}[i]
 			all = append(all, p)
@@ -45,8 +45,8 @@ func (all products) each(measure func(*product) error) error {
 	return nil
 }
 
-// inTurn lets another one go first in each round: the second one meets the garbage and the snapshots of the first.
-func (all products) inTurn(round int) products {
+// rotate lets another one go first in each round: the second one meets the garbage and the snapshots of the first.
+func (all products) rotate(round int) products {
 	first := round % len(all)
 	return slices.Concat(all[first:], all[:first])
 }
@@ -57,7 +57,7 @@ type cost struct {
 	rounds []float64
 }
 
-func (p *product) note(row string, value float64) {
+func (p *product) recordCost(row string, value float64) {
 	i := slices.IndexFunc(p.costs, func(c cost) bool { return c.row == row })
 	if i < 0 {
 		i, p.costs = len(p.costs), append(p.costs, cost{row: row})
@@ -65,8 +65,8 @@ func (p *product) note(row string, value float64) {
 	p.costs[i].rounds = append(p.costs[i].rounds, value)
 }
 
-// besideBound allows a row to be dearer by a tenth.
-var besideBound = bound{most: 1.1}
+// comparisonGoal allows a row to be dearer by a tenth.
+var comparisonGoal = goal{max: 1.1}
 
 // compare prints, for each row that both have, the cost of the first region by that of the second.
 func (all products) compare(w io.Writer) {
@@ -78,8 +78,8 @@ func (all products) compare(w io.Writer) {
 	for _, ours := range all[0].costs {
 		for _, theirs := range all[1].costs {
 			if ours.row == theirs.row {
-				value := ratio(ours.rounds, theirs.rounds, func(cost float64) float64 { return cost })
-				fmt.Fprintf(t, "  %s\t%.2f\t%s\n", ours.row, value, besideBound.verdict(value))
+				value := medianRatio(ours.rounds, theirs.rounds, func(cost float64) float64 { return cost })
+				fmt.Fprintf(t, "  %s\t%.2f\t%s\n", ours.row, value, comparisonGoal.evaluate(value))
 			}
 		}
 	}

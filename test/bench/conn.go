@@ -20,13 +20,13 @@ type conn struct {
 // do sends a finished request and gives status and body; the body is valid until the next call.
 func (c *conn) do(request []byte) (int, []byte, error) {
 	if c.net == nil {
-		dialled, err := net.Dial("tcp", c.address)
+		netConn, err := net.Dial("tcp", c.address)
 		if err != nil {
 			return 0, nil, err
 		}
-		c.net, c.in = dialled, bufio.NewReaderSize(dialled, 16<<10)
+		c.net, c.in = netConn, bufio.NewReaderSize(netConn, 16<<10)
 	}
-	status, err := c.exchange(request)
+	status, err := c.roundTrip(request)
 	if err != nil {
 		_ = c.net.Close()
 		c.net = nil
@@ -34,7 +34,7 @@ func (c *conn) do(request []byte) (int, []byte, error) {
 	return status, c.body, err
 }
 
-func (c *conn) exchange(request []byte) (int, error) {
+func (c *conn) roundTrip(request []byte) (int, error) {
 	if _, err := c.net.Write(request); err != nil {
 		return 0, err
 	}
@@ -85,7 +85,7 @@ func (c *conn) exchange(request []byte) (int, error) {
 func (c *conn) readBody(length int64, chunked bool) error {
 	c.body = c.body[:0]
 	if !chunked {
-		return c.take(length)
+		return c.appendBody(length)
 	}
 	for {
 		line, err := c.in.ReadSlice('\n')
@@ -96,7 +96,7 @@ func (c *conn) readBody(length int64, chunked bool) error {
 		if err != nil {
 			return err
 		}
-		if err := c.take(size); err != nil {
+		if err := c.appendBody(size); err != nil {
 			return err
 		}
 		if _, err := c.in.Discard(2); err != nil || size == 0 {
@@ -105,7 +105,7 @@ func (c *conn) readBody(length int64, chunked bool) error {
 	}
 }
 
-func (c *conn) take(n int64) error {
+func (c *conn) appendBody(n int64) error {
 	have := len(c.body)
 	if need := have + int(n); cap(c.body) < need {
 		c.body = append(make([]byte, 0, 2*need), c.body...)
@@ -115,8 +115,8 @@ func (c *conn) take(n int64) error {
 	return err
 }
 
-// request makes the bytes of one HTTP request.
-func request(method, host, path, token string, body []byte) []byte {
+// formatRequest makes the bytes of one HTTP request.
+func formatRequest(method, host, path, token string, body []byte) []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: %s\r\n", method, path, host)
 	if token != "" {

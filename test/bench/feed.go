@@ -16,17 +16,17 @@ import (
 )
 
 const (
-	feedPeople = 2_000
-	feedTrials = 500   // of a change and its webhook
-	feedRush   = 3_000 // people whose events wait for a webhook that was paused
-	longPolls  = 1_000
+	feedUsers   = 2_000
+	feedTrials  = 500   // of a change and its webhook
+	feedBacklog = 3_000 // people whose events wait for a webhook that was paused
+	longPolls   = 1_000
 )
 
 // feedBench is an application that a webhook tells of new people.
 type feedBench struct {
 	*product
-	mu   sync.Mutex
-	came map[string]time.Time // by id of the person
+	mu       sync.Mutex
+	arrivals map[string]time.Time // by id of the person
 }
 
 // ServeHTTP takes an event.
@@ -37,28 +37,28 @@ func (f *feedBench) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.came[event.User.ID] = time.Now()
+	f.arrivals[event.User.ID] = time.Now()
 }
 
 // await waits for the events of people, and returns when each came.
-func (f *feedBench) await(ctx context.Context, people []string) ([]time.Time, error) {
+func (f *feedBench) await(ctx context.Context, userIDs []string) ([]time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for {
 		var all []time.Time
 		f.mu.Lock()
-		for _, id := range people {
-			if at, ok := f.came[id]; ok {
+		for _, id := range userIDs {
+			if at, ok := f.arrivals[id]; ok {
 				all = append(all, at)
 			}
 		}
 		f.mu.Unlock()
-		if len(all) == len(people) {
+		if len(all) == len(userIDs) {
 			return all, nil
 		}
 		select {
 		case <-ctx.Done():
-			return nil, fmt.Errorf("%d of %d events came: %w", len(all), len(people), ctx.Err())
+			return nil, fmt.Errorf("%d of %d events came: %w", len(all), len(userIDs), ctx.Err())
 		case <-time.After(10 * time.Millisecond):
 		}
 	}
@@ -66,7 +66,7 @@ func (f *feedBench) await(ctx context.Context, people []string) ([]time.Time, er
 
 // measureFeed prints how long changes take to a webhook, how many events it takes in a second, and what long polls cost.
 func measureFeed(ctx context.Context, w io.Writer, p *product) error {
-	f := &feedBench{product: p, came: make(map[string]time.Time)}
+	f := &feedBench{product: p, arrivals: make(map[string]time.Time)}
 	receiver := httptest.NewServer(f)
 	defer receiver.Close()
 	hooks := "/organizations/" + p.org.ID + "/webhooks"
@@ -78,76 +78,76 @@ func measureFeed(ctx context.Context, w io.Writer, p *product) error {
 	pause := func(paused bool) error {
 		return p.Admin(ctx, p.Nodes[0], http.MethodPatch, hooks+"/"+hook.ID, map[string]any{"paused": paused}, nil)
 	}
-	return errors.Join(f.latency(ctx, w), pause(true), f.rush(ctx, w, func() error { return pause(false) }), f.polls(ctx, w))
+	return errors.Join(f.measureLatency(ctx, w), pause(true), f.measureThroughput(ctx, w, func() error { return pause(false) }), f.measureLongPolls(ctx, w))
 }
 
-// latency creates one person after the other.
-func (f *feedBench) latency(ctx context.Context, w io.Writer) error {
+// measureLatency creates one person after the other.
+func (f *feedBench) measureLatency(ctx context.Context, w io.Writer) error {
 	c := &conn{address: f.host(0)}
-	took := make([]time.Duration, feedTrials)
-	for i := range took {
-		id, err := f.create(c, fmt.Sprintf("n%09d", f.unique.Add(1)))
-		answered := time.Now()
+	latencies := make([]time.Duration, feedTrials)
+	for i := range latencies {
+		id, err := f.createUser(c, fmt.Sprintf("n%09d", f.unique.Add(1)))
+		responded := time.Now()
 		if err != nil {
 			return err
 		}
-		came, err := f.await(ctx, []string{id})
+		arrivals, err := f.await(ctx, []string{id})
 		if err != nil {
 			return err
 		}
-		took[i] = max(0, came[0].Sub(answered)) // it may come before the answer
+		latencies[i] = max(0, arrivals[0].Sub(responded)) // it may come before the answer
 	}
-	slices.Sort(took)
-	_, err := fmt.Fprintf(w, "from a change's answer to its webhook: p50 %.1f ms, p99 %.1f ms\n", ms(took[feedTrials/2]), ms(took[feedTrials*99/100]))
+	slices.Sort(latencies)
+	_, err := fmt.Fprintf(w, "from a change's answer to its webhook: p50 %.1f ms, p99 %.1f ms\n", ms(latencies[feedTrials/2]), ms(latencies[feedTrials*99/100]))
 	return err
 }
 
-// rush lets a webhook go on that was paused while many people were created.
-func (f *feedBench) rush(ctx context.Context, w io.Writer, resume func() error) error {
-	people, err := f.fill(feedRush)
+// measureThroughput lets a webhook go on that was paused while many people were created.
+func (f *feedBench) measureThroughput(ctx context.Context, w io.Writer, resume func() error) error {
+	userIDs, err := f.populate(feedBacklog)
 	if err != nil {
 		return err
 	}
 	if err := resume(); err != nil {
 		return err
 	}
-	came, err := f.await(ctx, people)
+	arrivals, err := f.await(ctx, userIDs)
 	if err != nil {
 		return err
 	}
-	first, last := slices.MinFunc(came, time.Time.Compare), slices.MaxFunc(came, time.Time.Compare)
-	_, err = fmt.Fprintf(w, "events to one receiver: %.0f/s\n", feedRush/last.Sub(first).Seconds())
+	first, last := slices.MinFunc(arrivals, time.Time.Compare), slices.MaxFunc(arrivals, time.Time.Compare)
+	_, err = fmt.Fprintf(w, "events to one receiver: %.0f/s\n", feedBacklog/last.Sub(first).Seconds())
 	return err
 }
 
-// polls lets many wait for events while nothing happens.
-func (f *feedBench) polls(ctx context.Context, w io.Writer) error {
-	spent := cpuOf(f.pids)
+// measureLongPolls lets many wait for events while nothing happens.
+func (f *feedBench) measureLongPolls(ctx context.Context, w io.Writer) error {
+	cpuTime := cpuTimer(f.pids)
 	resident := func() (all int64) {
 		for _, pid := range f.pids() {
-			all += residentOf(pid)
+			all += residentBytes(pid)
 		}
 		return all
 	}
-	over := func(d time.Duration) float64 {
-		began, start := time.Now(), spent()
+	cpuPerMinute := func(d time.Duration) float64 {
+		began, start := time.Now(), cpuTime()
 		time.Sleep(d)
-		return perMinute(spent()-start, time.Since(began))
+		return perMinute(cpuTime()-start, time.Since(began))
 	}
-	time.Sleep(idleRest)
-	memory, calm := resident(), over(idleTime/2)
+	time.Sleep(idleSettleTime)
+	memory, baseline := resident(), cpuPerMinute(idleTime/2)
 	var waiting sync.WaitGroup
 	for i := range longPolls {
 		waiting.Go(func() {
 			c := &conn{address: f.host(i)}
 			path := "/api/v1/organizations/" + f.org.ID + "/events?after=latest&wait=30"
-			_, _, _ = c.do(request(http.MethodGet, c.address, path, f.Operator, nil)) // what it costs is measured, not what comes
+			_, _, _ = c.do(formatRequest(http.MethodGet, c.address, path, f.Operator, nil)) // what it costs is measured, not what comes
 		})
 	}
-	time.Sleep(idleRest / 2)
-	busy := over(idleTime / 2)
-	more := float64(resident()-memory) / longPolls / 1024
+	time.Sleep(idleSettleTime / 2)
+	busy := cpuPerMinute(idleTime / 2)
+	kibPerPoll := float64(resident()-memory) / longPolls / 1024
 	waiting.Wait()
-	_, err := fmt.Fprintf(w, "%d idle long polls over three nodes: %.1f CPU seconds a minute, %.1f without; %.0f KiB of memory each\n", longPolls, busy, calm, more)
+	_, err := fmt.Fprintf(w, "%d idle long polls over three nodes: %.1f CPU seconds a minute, %.1f without; %.0f KiB of memory each\n", longPolls, busy, baseline, kibPerPoll)
 	return errors.Join(err, ctx.Err())
 }

@@ -18,12 +18,12 @@ func measureFiles(ctx context.Context, w io.Writer, p *product) error {
 	if err := region.Run(ctx, p.Binary, "backup", "create", "--out", backup, "--url", node.URL, "--token-file", p.OperatorTokenFile()); err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "a backup takes %.2f s and has %d MiB; a data directory has %d MiB\n", time.Since(began).Seconds(), sizeOf(backup)>>20, sizeOf(node.Data())>>20)
+	fmt.Fprintf(w, "a backup takes %.2f s and has %d MiB; a data directory has %d MiB\n", time.Since(began).Seconds(), totalSize(backup)>>20, totalSize(node.Data())>>20)
 	return os.Remove(backup)
 }
 
-// sizeOf adds up the files at a path. Those that vanish meanwhile do not count.
-func sizeOf(path string) (size int64) {
+// totalSize adds up the files at a path. Those that vanish meanwhile do not count.
+func totalSize(path string) (size int64) {
 	_ = filepath.Walk(path, func(_ string, file fs.FileInfo, err error) error {
 		if err == nil {
 			size += file.Size()

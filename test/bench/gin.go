@@ -15,7 +15,7 @@ import (
 )
 
 // The gin yardstick is this same program in another process: one handler that answers 1 KB.
-const ginYardstick = "yardstick-gin"
+const ginBaseline = "yardstick-gin"
 
 func serveGin(address string) error {
 	gin.SetMode(gin.ReleaseMode)
@@ -25,8 +25,8 @@ func serveGin(address string) error {
 	return http.ListenAndServe(address, engine)
 }
 
-// startYardstick runs this program again as a yardstick that listens on the address.
-func startYardstick(ctx context.Context, name, address string, args ...string) (*exec.Cmd, error) {
+// startBaseline runs this program again as a yardstick that listens on the address.
+func startBaseline(ctx context.Context, name, address string, args ...string) (*exec.Cmd, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -45,13 +45,13 @@ func awaitListener(ctx context.Context, address string) error {
 		if err == nil {
 			return c.Close()
 		}
-		_ = pause.For(ctx, pollPause)
+		_ = pause.For(ctx, pollInterval)
 	}
 	return fmt.Errorf("nothing listens on %s", address)
 }
 
 func ginClients(address string, count int) []client {
-	get := request(http.MethodGet, address, "/bare", "", nil)
+	get := formatRequest(http.MethodGet, address, "/bare", "", nil)
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: address}

@@ -12,10 +12,10 @@ import (
 
 // groupRounds has the measurements of one region's group of everybody.
 type groupRounds struct {
-	others  others
-	idle    wait      // of the others, before the first round
-	seconds []float64 // to create the group
-	waits   []float64 // the longest of the others meanwhile, in milliseconds
+	bystanders bystanders
+	idle       waitResult // of the others, before the first round
+	seconds    []float64  // to create the group
+	waits      []float64  // the longest of the others meanwhile, in milliseconds
 }
 
 // measureGroups creates the groups that later rows need. It measures the group of everybody in several rounds, because a single
@@ -25,17 +25,17 @@ func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) e
 	err := all.each(func(p *product) (err error) {
 		r := new(groupRounds)
 		results[p] = r
-		if p.large, err = p.group(p.host(0), "group of 1,000", p.users[:min(1000, len(p.users))]); err != nil {
+		if p.largeGroupID, err = p.createGroup(p.host(0), "group of 1,000", p.users[:min(1000, len(p.users))]); err != nil {
 			return err
 		}
-		if r.others, err = p.others(ctx); err != nil {
+		if r.bystanders, err = p.newBystanders(ctx); err != nil {
 			return err
 		}
-		r.idle = r.others.during(func() { time.Sleep(2 * time.Second) })
+		r.idle = r.bystanders.runDuring(func() { time.Sleep(2 * time.Second) })
 		return r.idle.err
 	})
 	for round := 0; err == nil && round < rounds; round++ {
-		err = all.inTurn(round).each(func(p *product) error { return results[p].measure(ctx, p) })
+		err = all.rotate(round).each(func(p *product) error { return results[p].measure(ctx, p) })
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", largeGroup, err)
@@ -51,35 +51,35 @@ func (r *groupRounds) measure(ctx context.Context, p *product) error {
 		return err
 	}
 	follower := p.host(slices.Index(p.Nodes, leader) + 1)
-	if p.everybody != "" {
-		if err := p.deleteGroup(p.everybody); err != nil {
+	if p.allUsersGroupID != "" {
+		if err := p.deleteGroup(p.allUsersGroupID); err != nil {
 			return err
 		}
 	}
 	var seconds float64
-	waited := r.others.during(func() {
+	waited := r.bystanders.runDuring(func() {
 		began := time.Now()
-		p.everybody, err = p.group(follower, "group of everybody", p.users)
+		p.allUsersGroupID, err = p.createGroup(follower, "group of everybody", p.users)
 		seconds = time.Since(began).Seconds()
 	})
 	worst := float64(waited.worst) / 1e6
 	r.seconds, r.waits = append(r.seconds, seconds), append(r.waits, worst)
-	p.note(large+largeGroup, seconds)
-	p.note(large+largeGroup+", wait of others", worst)
+	p.recordCost(largePrefix+largeGroup, seconds)
+	p.recordCost(largePrefix+largeGroup+", wait of others", worst)
 	return errors.Join(err, waited.err)
 }
 
 func (r *groupRounds) report(w io.Writer, p *product) error {
-	seconds, worst := middle(r.seconds), middle(r.waits)
-	fmt.Fprintf(w, "%s%s, of %d: created in %.2f s, wanted %s\n", p.label, largeGroup, len(p.users), seconds, bound{most: 1}.verdict(seconds))
+	seconds, worst := medianOf(r.seconds), medianOf(r.waits)
+	fmt.Fprintf(w, "%s%s, of %d: created in %.2f s, wanted %s\n", p.label, largeGroup, len(p.users), seconds, goal{max: 1}.evaluate(seconds))
 	_, err := fmt.Fprintf(w, "the longest wait of others meanwhile: %.0f ms, wanted %s; %.0f ms before\n",
-		worst, bound{most: 50}.verdict(worst), float64(r.idle.worst)/1e6)
+		worst, goal{max: 50}.evaluate(worst), float64(r.idle.worst)/1e6)
 	return err
 }
 
 func (p *product) deleteGroup(id string) error {
 	c := &conn{address: p.host(0)}
-	status, body, err := c.do(request(http.MethodDelete, c.address, p.path("/Groups/"+id), p.org.Token, nil))
+	status, body, err := c.do(formatRequest(http.MethodDelete, c.address, p.path("/Groups/"+id), p.org.Token, nil))
 	if err == nil && status != http.StatusNoContent {
 		return statusError("delete a group", status, body)
 	}

@@ -17,10 +17,10 @@ import (
 
 // largeRow is one operation on a large directory.
 type largeRow struct {
-	name    string
-	clients int
-	most    float64 // milliseconds that the median should take at most; 0: no matter
-	start   func(p *product, n int) []client
+	name      string
+	clients   int
+	maxMedian float64 // milliseconds that the median should take at most; 0: no matter
+	start     func(p *product, n int) []client
 }
 
 // largeClients work at the same time on operations that are cheap for the server; heavy ones have a client or two. What is
@@ -29,51 +29,51 @@ const largeClients = 16
 
 // largeRows are what identity providers ask of large directories, and owners.
 var largeRows = []largeRow{
-	{"create", largeClients, 0, (*product).creates},
-	{"PUT", largeClients, 0, (*product).puts},
-	{"PATCH active", largeClients, 0, (*product).patches},
-	{"userName eq", largeClients, 0, (*product).filters},
-	{"emails.value eq", largeClients, 0, finds(`emails.value eq "%s@bench.example"`)},
-	{"displayName co, a rare text", 1, 5, finds(`displayName co "%s"`)},
-	{"displayName co, a text of everybody", 1, 50, finds(`displayName co "person"`)},
-	{"page of 100 at the start", 2, 0, lists(func(int) string { return "startIndex=1&count=100" })},
-	{"page of 100 at nine tenths", 2, 0, lists(func(people int) string { return fmt.Sprintf("startIndex=%d&count=100", people*9/10) })},
-	{"member of 10", largeClients, 0, func(p *product, n int) []client { return p.toggles(p.small, n) }},
-	{"member of 1,000", largeClients, 0, func(p *product, n int) []client { return p.toggles(p.large, n) }},
-	{"member of everybody", largeClients, 0, func(p *product, n int) []client { return p.rejoins(p.everybody, n) }},
-	{"Bulk of 1,000 creates", 1, 300, (*product).bulks},
-	{"console: people", 2, 0, screens(func(*product, int) string { return "/people" })},
-	{"console: part of a name", 2, 0, screens(func(p *product, n int) string { return "/people?search=" + p.nth(n)[1:] })},
-	{"console: a person", 2, 0, screens(func(p *product, n int) string { return "/people/" + p.users[n%len(p.users)] })},
-	{"console: teams, one of everybody", 1, 2, screens(func(*product, int) string { return "/teams" })},
+	{"create", largeClients, 0, (*product).createClients},
+	{"PUT", largeClients, 0, (*product).putClients},
+	{"PATCH active", largeClients, 0, (*product).patchClients},
+	{"userName eq", largeClients, 0, (*product).filterClients},
+	{"emails.value eq", largeClients, 0, filterWorkload(`emails.value eq "%s@bench.example"`)},
+	{"displayName co, a rare text", 1, 5, filterWorkload(`displayName co "%s"`)},
+	{"displayName co, a text of everybody", 1, 50, filterWorkload(`displayName co "person"`)},
+	{"page of 100 at the start", 2, 0, listWorkload(func(int) string { return "startIndex=1&count=100" })},
+	{"page of 100 at nine tenths", 2, 0, listWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) })},
+	{"member of 10", largeClients, 0, func(p *product, n int) []client { return p.toggleClients(p.smallGroupID, n) }},
+	{"member of 1,000", largeClients, 0, func(p *product, n int) []client { return p.toggleClients(p.largeGroupID, n) }},
+	{"member of everybody", largeClients, 0, func(p *product, n int) []client { return p.rejoinClients(p.allUsersGroupID, n) }},
+	{"Bulk of 1,000 creates", 1, 300, (*product).bulkClients},
+	{"console: people", 2, 0, consoleWorkload(func(*product, int) string { return "/people" })},
+	{"console: part of a name", 2, 0, consoleWorkload(func(p *product, n int) string { return "/people?search=" + p.userName(n)[1:] })},
+	{"console: a person", 2, 0, consoleWorkload(func(p *product, n int) string { return "/people/" + p.users[n%len(p.users)] })},
+	{"console: teams, one of everybody", 1, 2, consoleWorkload(func(*product, int) string { return "/teams" })},
 }
 
-func (p *product) nth(n int) string { return fmt.Sprintf("u%07d", n%len(p.users)) }
+func (p *product) userName(n int) string { return fmt.Sprintf("u%07d", n%len(p.users)) }
 
-// finds makes clients that look for one person after the other; the filter may have a place for the name.
-func finds(filter string) workload {
+// filterWorkload makes clients that look for one person after the other; the filter may have a place for the name.
+func filterWorkload(filter string) workload {
 	return func(p *product, count int) []client {
-		return p.reads("filter", count, func(n int) string {
-			return p.path("/Users?count=100&filter=" + url.QueryEscape(strings.Replace(filter, "%s", p.nth(n), 1)))
+		return p.readClients("filter", count, func(n int) string {
+			return p.path("/Users?count=100&filter=" + url.QueryEscape(strings.Replace(filter, "%s", p.userName(n), 1)))
 		})
 	}
 }
 
-func lists(query func(people int) string) workload {
+func listWorkload(query func(users int) string) workload {
 	return func(p *product, count int) []client {
-		return p.reads("list", count, func(int) string { return p.path("/Users?" + query(len(p.users))) })
+		return p.readClients("list", count, func(int) string { return p.path("/Users?" + query(len(p.users))) })
 	}
 }
 
 // measureLarge prints what filled regions do, row by row.
 func measureLarge(ctx context.Context, w io.Writer, all products, s settings) error {
-	rows := slices.DeleteFunc(slices.Clone(largeRows), func(row largeRow) bool { return !s.wants(large + row.name) })
+	rows := slices.DeleteFunc(slices.Clone(largeRows), func(row largeRow) bool { return !s.isSelected(largePrefix + row.name) })
 	if len(rows) == 0 {
 		return nil
 	}
 	for round := range largeRounds { // each has all rows: a snapshot takes seconds, and would disturb all rounds of one row
 		for _, row := range rows {
-			if err := all.inTurn(round).each(func(p *product) error { return row.measure(ctx, p) }); err != nil {
+			if err := all.rotate(round).each(func(p *product) error { return row.measure(ctx, p) }); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
 			}
 		}
@@ -84,10 +84,10 @@ func measureLarge(ctx context.Context, w io.Writer, all products, s settings) er
 	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\tallocations/op, all nodes\twanted p50\t\n")
 	for _, row := range rows {
 		for _, p := range all {
-			got := p.results[at{row.name, row.clients}]
-			usual := median(got, p50) / 1e6
-			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\t%s\t\n", p.label, row.name, row.clients, median(got, rate), usual, median(got, p99)/1e6,
-				median(got, cpu)/1e3, median(got, func(s sample) float64 { return s.allocations }), bound{most: row.most}.verdict(usual))
+			got := p.results[resultKey{row.name, row.clients}]
+			medianMillis := median(got, p50) / 1e6
+			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\t%s\t\n", p.label, row.name, row.clients, median(got, rate), medianMillis, median(got, p99)/1e6,
+				median(got, cpu)/1e3, median(got, func(s sample) float64 { return s.allocations }), goal{max: row.maxMedian}.evaluate(medianMillis))
 		}
 	}
 	return t.Flush()
@@ -95,31 +95,31 @@ func measureLarge(ctx context.Context, w io.Writer, all products, s settings) er
 
 // measure runs one round of a row.
 func (row largeRow) measure(ctx context.Context, p *product) error {
-	before, err := mallocs(ctx, p)
+	before, err := totalMallocs(ctx, p)
 	if err != nil {
 		return err
 	}
-	got := run(row.start(p, row.clients), largeCell, cpuOf(p.pids))
-	after, err := mallocs(ctx, p)
+	got := run(row.start(p, row.clients), largeDuration, cpuTimer(p.pids))
+	after, err := totalMallocs(ctx, p)
 	got.allocations = (after - before) / float64(got.count)
-	where := at{row.name, row.clients}
-	p.results[where] = append(p.results[where], got)
-	p.note(large+row.name, p50(got))
+	key := resultKey{row.name, row.clients}
+	p.results[key] = append(p.results[key], got)
+	p.recordCost(largePrefix+row.name, p50(got))
 	return errors.Join(got.err, err)
 }
 
-// puts replaces users by documents that differ each time.
-func (p *product) puts(count int) []client {
+// putClients replaces users by documents that differ each time.
+func (p *product) putClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c := &conn{address: p.host(i)}
 		n := i
 		clients[i] = func() error {
 			n += count
-			body := bytes.Replace(document(p.nth(n)), []byte("Engineer of Things"), fmt.Appendf(nil, "Engineer %d", p.unique.Add(1)), 1)
-			status, answer, err := c.do(request(http.MethodPut, c.address, p.path("/Users/"+p.users[n%len(p.users)]), p.org.Token, body))
+			body := bytes.Replace(userDocument(p.userName(n)), []byte("Engineer of Things"), fmt.Appendf(nil, "Engineer %d", p.unique.Add(1)), 1)
+			status, respBody, err := c.do(formatRequest(http.MethodPut, c.address, p.path("/Users/"+p.users[n%len(p.users)]), p.org.Token, body))
 			if err == nil && status != http.StatusOK {
-				err = statusError("put", status, answer)
+				err = statusError("put", status, respBody)
 			}
 			return err
 		}
@@ -127,9 +127,9 @@ func (p *product) puts(count int) []client {
 	return clients
 }
 
-// rejoins removes members from a group that everybody is in, and adds them again.
-func (p *product) rejoins(group string, count int) []client {
-	clients := p.toggles(group, count)
+// rejoinClients removes members from a group that everybody is in, and adds them again.
+func (p *product) rejoinClients(group string, count int) []client {
+	clients := p.toggleClients(group, count)
 	for i, toggle := range clients {
 		if err := toggle(); err != nil { // "add" first: a no-op that leaves the client at "remove"
 			clients[i] = func() error { return err }
@@ -138,13 +138,13 @@ func (p *product) rejoins(group string, count int) []client {
 	return clients
 }
 
-// bulks creates 1,000 users a request.
-func (p *product) bulks(count int) []client {
+// bulkClients creates 1,000 users a request.
+func (p *product) bulkClients(count int) []client {
 	clients := make([]client, count)
 	for i := range clients {
 		c, ids := &conn{address: p.host(i)}, make([]string, 1000)
 		clients[i] = func() error {
-			return p.bulk(c, ids, func(int) []byte {
+			return p.bulkCreate(c, ids, func(int) []byte {
 				return fmt.Appendf(nil, `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"bulk%d@bench.example"}`, p.unique.Add(1))
 			})
 		}
@@ -152,13 +152,13 @@ func (p *product) bulks(count int) []client {
 	return clients
 }
 
-// walk reads everybody by cursor (RFC 9865) and wants each user once; it counts users and pages.
-func (p *product) walk() (users, pages int, err error) {
+// listAllUsers reads everybody by cursor (RFC 9865) and wants each user once; it counts users and pages.
+func (p *product) listAllUsers() (users, pages int, err error) {
 	c := &conn{address: p.host(1)}
 	seen := make(map[string]bool)
 	for cursor := ""; ; {
 		path := p.path("/Users?attributes=id&count=1000&cursor=" + url.QueryEscape(cursor))
-		status, body, err := c.do(request(http.MethodGet, c.address, path, p.org.Token, nil))
+		status, body, err := c.do(formatRequest(http.MethodGet, c.address, path, p.org.Token, nil))
 		if err != nil {
 			return 0, pages, err
 		}
@@ -182,14 +182,14 @@ func (p *product) walk() (users, pages int, err error) {
 			seen[r.ID] = true
 		}
 		if page.NextCursor == "" {
-			return len(seen), pages, p.missing(seen)
+			return len(seen), pages, p.checkAllSeen(seen)
 		}
 		cursor = page.NextCursor
 	}
 }
 
-// missing tells whom a walk did not see.
-func (p *product) missing(seen map[string]bool) error {
+// checkAllSeen tells whom a walk did not see.
+func (p *product) checkAllSeen(seen map[string]bool) error {
 	for _, id := range p.users {
 		if !seen[id] {
 			return fmt.Errorf("the walk missed %s", id)
@@ -198,9 +198,9 @@ func (p *product) missing(seen map[string]bool) error {
 	return nil
 }
 
-// mallocs adds up the objects that all nodes have allocated so far.
-func mallocs(ctx context.Context, p *product) (float64, error) {
-	counts, err := metric(ctx, p.Region, "/metrics", "go_memstats_mallocs_total")
+// totalMallocs adds up the objects that all nodes have allocated so far.
+func totalMallocs(ctx context.Context, p *product) (float64, error) {
+	counts, err := scrapeMetric(ctx, p.Region, "/metrics", "go_memstats_mallocs_total")
 	total := 0.0
 	for _, count := range counts {
 		total += count

@@ -31,16 +31,16 @@ func run(clients []client, d time.Duration, cpu func() time.Duration) sample {
 // runPaced is run with a pause of each client after each operation.
 func runPaced(clients []client, d, pause time.Duration, cpu func() time.Duration) sample {
 	var stop atomic.Bool
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	latencies := make([][]time.Duration, len(clients))
-	faults := make([]error, len(clients))
+	errs := make([]error, len(clients))
 	before := cpu()
 	start := time.Now()
 	for i, work := range clients {
-		wait.Go(func() {
+		wg.Go(func() {
 			for !stop.Load() {
 				began := time.Now()
-				if faults[i] = work(); faults[i] != nil {
+				if errs[i] = work(); errs[i] != nil {
 					return
 				}
 				latencies[i] = append(latencies[i], time.Since(began))
@@ -50,48 +50,48 @@ func runPaced(clients []client, d, pause time.Duration, cpu func() time.Duration
 	}
 	time.Sleep(d)
 	stop.Store(true)
-	wait.Wait()
-	took := time.Since(start)
+	wg.Wait()
+	elapsed := time.Since(start)
 	spent := cpu() - before
 	all := slices.Concat(latencies...)
 	if len(all) == 0 {
-		return sample{err: errors.Join(append(faults, errors.New("no operation finished"))...)}
+		return sample{err: errors.Join(append(errs, errors.New("no operation finished"))...)}
 	}
 	slices.Sort(all)
 	return sample{
 		count: len(all),
-		rate:  float64(len(all)) / took.Seconds(),
+		rate:  float64(len(all)) / elapsed.Seconds(),
 		p50:   all[len(all)/2],
 		p99:   all[len(all)*99/100],
 		cpu:   spent / time.Duration(len(all)),
-		err:   errors.Join(faults...),
+		err:   errors.Join(errs...),
 	}
 }
 
 func noCPU() time.Duration { return 0 }
 
 // median of one figure over the samples of a cell.
-func median(samples []sample, figure func(sample) float64) float64 {
+func median(samples []sample, stat func(sample) float64) float64 {
 	values := make([]float64, len(samples))
 	for i, s := range samples {
-		values[i] = figure(s)
+		values[i] = stat(s)
 	}
-	return middle(values)
+	return medianOf(values)
 }
 
-// ratio is the median over rounds of a's figure by b's in the same round.
-func ratio[T any](a, b []T, figure func(T) float64) float64 {
+// medianRatio is the median over rounds of a's figure by b's in the same round.
+func medianRatio[T any](a, b []T, stat func(T) float64) float64 {
 	var values []float64
 	for i := range min(len(a), len(b)) {
-		if d := figure(b[i]); d > 0 {
-			values = append(values, figure(a[i])/d)
+		if d := stat(b[i]); d > 0 {
+			values = append(values, stat(a[i])/d)
 		}
 	}
-	return middle(values)
+	return medianOf(values)
 }
 
-// middle sorts values and returns their median; 0 for none.
-func middle(values []float64) float64 {
+// medianOf sorts values and returns their median; 0 for none.
+func medianOf(values []float64) float64 {
 	if len(values) == 0 {
 		return 0
 	}

@@ -17,22 +17,22 @@ import (
 
 // settings of one run.
 type settings struct {
-	binary   string
-	beside   string
-	rounds   int
-	cell     time.Duration
-	clients  []int
-	people   int
-	large    int
-	onlyOurs bool
-	only     string
-	million  bool
-	signIn   bool
-	feed     bool
+	binary        string
+	beside        string
+	rounds        int
+	cell          time.Duration
+	clients       []int
+	users         int
+	large         int
+	skipBaselines bool
+	only          string
+	million       bool
+	signIn        bool
+	feed          bool
 }
 
-// usualLarge is how many people the large directory has, if nobody says otherwise.
-const usualLarge = 100_000
+// defaultLargeUsers is how many people the large directory has, if nobody says otherwise.
+const defaultLargeUsers = 100_000
 
 func main() {
 	if err := dispatch(); err != nil {
@@ -44,9 +44,9 @@ func main() {
 func dispatch() error {
 	if len(os.Args) > 2 {
 		switch os.Args[1] {
-		case ginYardstick:
+		case ginBaseline:
 			return serveGin(os.Args[2])
-		case raftYardstick:
+		case raftBaseline:
 			return serveRaft(os.Args[2], os.Args[3], os.Args[4], os.Args[5:])
 		}
 	}
@@ -57,10 +57,10 @@ func dispatch() error {
 	flag.IntVar(&s.rounds, "rounds", 5, "interleaved rounds at 64 clients, and of the group of everybody; other client counts take half as many")
 	flag.DurationVar(&s.cell, "cell", time.Second, "how long each cell runs")
 	flag.StringVar(&counts, "clients", "1,16,64,256", "client counts")
-	flag.IntVar(&s.people, "people", 20_000, "users in the directory")
-	flag.IntVar(&s.large, "large", usualLarge, "users of the large directory; 0 leaves it out")
+	flag.IntVar(&s.users, "people", 20_000, "users in the directory")
+	flag.IntVar(&s.large, "large", defaultLargeUsers, "users of the large directory; 0 leaves it out")
 	flag.BoolVar(&s.million, "million", false, "measure memory and restart of a directory of a million people instead")
-	flag.BoolVar(&s.onlyOurs, "only-product", false, "leave the yardsticks out (for profiling; no floors are judged)")
+	flag.BoolVar(&s.skipBaselines, "only-product", false, "leave the yardsticks out (for profiling; no floors are judged)")
 	flag.StringVar(&s.only, "only", "", "measure just the row of this name, or those whose names begin with this word")
 	flag.BoolVar(&s.signIn, "signin", false, "measure sign-ins and deactivation instead")
 	flag.BoolVar(&s.feed, "feed", false, "measure the change feed and webhooks instead")
@@ -76,15 +76,15 @@ func dispatch() error {
 	if s.million {
 		s.large = 1_000_000
 	}
-	if s.people < 1 || s.large != 0 && s.large < 1000 {
+	if s.users < 1 || s.large != 0 && s.large < 1000 {
 		return errors.New("-people is at least 1, -large 0 or at least 1000")
 	}
-	if !slices.ContainsFunc(rowNames(), s.wants) {
+	if !slices.ContainsFunc(rowNames(), s.isSelected) {
 		return fmt.Errorf("-only %q names no row; there are: %s", s.only, strings.Join(rowNames(), "; "))
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	return bench(ctx, s)
+	return runBenchmarks(ctx, s)
 }
 
 func usage() {
@@ -99,28 +99,28 @@ To compare a release with this tree, build its commit, which RELEASES names:
 	flag.PrintDefaults()
 }
 
-// wants reports whether a row is to be measured.
-func (s settings) wants(name string) bool {
+// isSelected reports whether a row is to be measured.
+func (s settings) isSelected(name string) bool {
 	if s.million && s.only == "" {
-		return name == large+largeMemory || name == large+largeRestart
+		return name == largePrefix+largeMemory || name == largePrefix+largeRestart
 	}
 	return s.only == "" || name == s.only || strings.HasPrefix(name, s.only+" ")
 }
 
-// bench starts everything, runs the rounds and prints the report.
-func bench(ctx context.Context, s settings) error {
+// runBenchmarks starts everything, runs the rounds and prints the report.
+func runBenchmarks(ctx context.Context, s settings) error {
 	dir, err := os.MkdirTemp("", "domicile-bench-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
 	describeMachine(os.Stdout)
-	if s.signIn || s.feed || slices.ContainsFunc(smallRows(), s.wants) {
+	if s.signIn || s.feed || slices.ContainsFunc(smallRowNames(), s.isSelected) {
 		if err := measureSmall(ctx, s, dir); err != nil {
 			return err
 		}
 	}
-	if s.large > 0 && !s.signIn && !s.feed && slices.ContainsFunc(largeNames(), s.wants) {
+	if s.large > 0 && !s.signIn && !s.feed && slices.ContainsFunc(largeRowNames(), s.isSelected) {
 		return measureScale(ctx, os.Stdout, s, dir)
 	}
 	return nil
@@ -129,12 +129,12 @@ func bench(ctx context.Context, s settings) error {
 // measureSmall measures a region of the usual size, beside the yardsticks.
 func measureSmall(ctx context.Context, s settings, dir string) error {
 	if s.signIn {
-		s.people = signInPeople
+		s.users = signInUsers
 	}
 	if s.feed {
-		s.people = feedPeople
+		s.users = feedUsers
 	}
-	all, err := startProducts(ctx, s, filepath.Join(dir, "small"), s.people)
+	all, err := startProducts(ctx, s, filepath.Join(dir, "small"), s.users)
 	defer all.close()
 	if err != nil {
 		return err
@@ -146,60 +146,60 @@ func measureSmall(ctx context.Context, s settings, dir string) error {
 		return all.each(func(p *product) error { return measureFeed(ctx, os.Stdout, p) })
 	}
 	defer all.compare(os.Stdout)
-	if s.wants(idle) {
-		if err := measureIdle(ctx, os.Stdout, all, dir, s.onlyOurs); err != nil || s.only == idle {
+	if s.isSelected(idleRow) {
+		if err := measureIdle(ctx, os.Stdout, all, dir, s.skipBaselines); err != nil || s.only == idleRow {
 			return err
 		}
 	}
-	var cells []cell
+	var cases []benchCase
 	for _, p := range all {
-		own, err := p.cells(ctx)
+		productCases, err := p.benchCases(ctx)
 		if err != nil {
 			return err
 		}
-		cells = append(cells, own...)
+		cases = append(cases, productCases...)
 	}
-	if !s.onlyOurs {
-		yardsticks, stop, err := startYardsticks(ctx, dir)
+	if !s.skipBaselines {
+		baselines, stop, err := startBaselines(ctx, dir)
 		defer stop()
 		if err != nil {
 			return err
 		}
-		cells = append(cells, yardsticks...)
+		cases = append(cases, baselines...)
 	}
-	measure(ctx, s, all, cells)
+	measure(ctx, s, all, cases)
 	for _, p := range all {
 		report(os.Stdout, s, p)
 	}
 	return nil
 }
 
-// cell is one thing that is measured at some number of clients.
-type cell struct {
+// benchCase is one thing that is measured at some number of clients.
+type benchCase struct {
 	name    string
-	of      *product // nil: a yardstick, which counts for all
+	owner   *product // nil: a yardstick, which counts for all
 	measure func(clients int, d time.Duration) sample
 }
 
-func (p *product) cells(ctx context.Context) ([]cell, error) {
-	cells, err := p.neighbours(ctx)
+func (p *product) benchCases(ctx context.Context) ([]benchCase, error) {
+	cases, err := p.newNeighborCases(ctx)
 	for _, w := range workloads {
-		cells = append(cells, cell{w.name, p, func(clients int, d time.Duration) sample {
-			return run(w.start(p, clients), d, cpuOf(p.pids))
+		cases = append(cases, benchCase{w.name, p, func(clients int, d time.Duration) sample {
+			return run(w.start(p, clients), d, cpuTimer(p.pids))
 		}})
 	}
-	return append(cells, cell{loneCreate, p, func(_ int, d time.Duration) sample { return p.lone(ctx, d) }}), err
+	return append(cases, benchCase{singleCreate, p, func(_ int, d time.Duration) sample { return p.measureSingleCreate(ctx, d) }}), err
 }
 
-// startYardsticks starts gin, raft and etcd. Call stop also after an error.
-func startYardsticks(ctx context.Context, dir string) (cells []cell, stop func(), err error) {
+// startBaselines starts gin, raft and etcd. Call stop also after an error.
+func startBaselines(ctx context.Context, dir string) (cases []benchCase, stop func(), err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	stop = cancel
 	ports, err := freePorts(13)
 	if err != nil {
 		return nil, stop, err
 	}
-	ginProcess, err := startYardstick(ctx, ginYardstick, ports[0])
+	ginProcess, err := startBaseline(ctx, ginBaseline, ports[0])
 	if err != nil {
 		return nil, stop, err
 	}
@@ -212,34 +212,34 @@ func startYardsticks(ctx context.Context, dir string) (cells []cell, stop func()
 		return nil, stop, err
 	}
 	stop = func() { e.stop(); cancel() }
-	return []cell{
+	return []benchCase{
 		{bareGin, nil, func(n int, d time.Duration) sample {
-			return run(ginClients(ports[0], n), d, cpuOf(func() []int { return []int{ginProcess.Process.Pid} }))
+			return run(ginClients(ports[0], n), d, cpuTimer(func() []int { return []int{ginProcess.Process.Pid} }))
 		}},
 		{bareRaft, nil, func(n int, d time.Duration) sample { return runRaft(raftNodes, n, d) }},
-		{etcdPut, nil, func(n int, d time.Duration) sample { return run(e.puts(ctx, n), d, cpuOf(e.pids)) }},
+		{etcdPut, nil, func(n int, d time.Duration) sample { return run(e.putClients(ctx, n), d, cpuTimer(e.pids)) }},
 	}, stop, nil
 }
 
-// lone is one client that creates through the leader.
-func (p *product) lone(ctx context.Context, d time.Duration) sample {
+// measureSingleCreate is one client that creates through the leader.
+func (p *product) measureSingleCreate(ctx context.Context, d time.Duration) sample {
 	leader, err := p.Leader(ctx)
 	if err != nil {
 		return sample{err: err}
 	}
 	c := &conn{address: strings.TrimPrefix(leader.URL, "http://")}
 	return run([]client{func() error {
-		_, err := p.create(c, fmt.Sprintf("n%09d", p.unique.Add(1)))
+		_, err := p.createUser(c, fmt.Sprintf("n%09d", p.unique.Add(1)))
 		return err
 	}}, d, noCPU)
 }
 
-// countOf returns the one client count of a cell that has one.
-func countOf(name string) (count int, fixed bool) {
-	if name == loneCreate {
+// fixedClientCount returns the one client count of a cell that has one.
+func fixedClientCount(name string) (count int, fixed bool) {
+	if name == singleCreate {
 		return 1, true
 	}
-	for _, n := range neighbourCells {
+	for _, n := range neighborCases {
 		if n.name == name {
 			return noisyClients, true
 		}
@@ -248,27 +248,27 @@ func countOf(name string) (count int, fixed bool) {
 }
 
 // results are the samples of each cell at each number of clients, one per round.
-type results map[at][]sample
+type results map[resultKey][]sample
 
-type at struct {
+type resultKey struct {
 	name    string
 	clients int
 }
 
 // measure runs the rounds: in each, every cell at every client count that still takes part.
-func measure(ctx context.Context, s settings, all products, cells []cell) {
+func measure(ctx context.Context, s settings, all products, cases []benchCase) {
 	for round := range s.rounds {
 		for _, n := range s.clients {
 			if n != 64 && round >= max(1, (s.rounds+1)/2) {
 				continue
 			}
-			for _, name := range smallRows() {
-				if only, fixed := countOf(name); fixed && n != only || !s.wants(name) || ctx.Err() != nil {
+			for _, name := range smallRowNames() {
+				if only, fixed := fixedClientCount(name); fixed && n != only || !s.isSelected(name) || ctx.Err() != nil {
 					continue
 				}
-				for _, owner := range append(all.inTurn(round), nil) {
-					if i := slices.IndexFunc(cells, func(c cell) bool { return c.name == name && c.of == owner }); i >= 0 {
-						all.keep(owner, at{name, n}, cells[i].measure(n, s.cell))
+				for _, owner := range append(all.rotate(round), nil) {
+					if i := slices.IndexFunc(cases, func(c benchCase) bool { return c.name == name && c.owner == owner }); i >= 0 {
+						all.addSample(owner, resultKey{name, n}, cases[i].measure(n, s.cell))
 					}
 				}
 			}
@@ -277,15 +277,15 @@ func measure(ctx context.Context, s settings, all products, cells []cell) {
 	}
 }
 
-// keep files a sample with the product that it is of; that of a yardstick with all.
-func (all products) keep(owner *product, where at, got sample) {
+// addSample files a sample with the product that it is of; that of a yardstick with all.
+func (all products) addSample(owner *product, key resultKey, got sample) {
 	for _, p := range all {
 		if owner == nil || owner == p {
-			p.results[where] = append(p.results[where], got)
+			p.results[key] = append(p.results[key], got)
 		}
 	}
 	if owner != nil && got.err == nil {
-		owner.note(fmt.Sprintf("%s, %d clients", where.name, where.clients), 1/got.rate)
+		owner.recordCost(fmt.Sprintf("%s, %d clients", key.name, key.clients), 1/got.rate)
 	}
 }
 

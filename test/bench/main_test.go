@@ -11,7 +11,7 @@ import (
 	"domicile/test/region"
 )
 
-func TestOnly_namesTheRows(t *testing.T) {
+func TestOnlyFlag_selectsRows(t *testing.T) {
 	old := os.Args
 	defer func() { os.Args = old }()
 	os.Args = []string{"bench", "-only", "creat"}
@@ -24,10 +24,10 @@ func TestOnly_namesTheRows(t *testing.T) {
 			t.Errorf("%q does not say %q", err, name)
 		}
 	}
-	for only, want := range map[string]int{"": len(rowNames()), "create": 1, "neighbour": len(neighbourCells), idle: 1} {
+	for only, want := range map[string]int{"": len(rowNames()), "create": 1, "neighbour": len(neighborCases), idleRow: 1} {
 		found := 0
 		for _, name := range rowNames() {
-			if (settings{only: only}).wants(name) {
+			if (settings{only: only}).isSelected(name) {
 				found++
 			}
 		}
@@ -38,37 +38,37 @@ func TestOnly_namesTheRows(t *testing.T) {
 }
 
 // Every workload runs with more clients than there are people.
-func TestWorkloads_fewPeople(t *testing.T) {
-	made := 0
+func TestWorkloads_runWithMoreClientsThanUsers(t *testing.T) {
+	created := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {
-			made++
+			created++
 			w.WriteHeader(http.StatusCreated)
 		}
-		fmt.Fprintf(w, `{"id":"%036d"}`, made)
+		fmt.Fprintf(w, `{"id":"%036d"}`, created)
 	}))
 	defer server.Close()
-	for _, people := range []int{1, 100, 101} {
-		p := &product{Region: &region.Region{Nodes: []*region.Node{{URL: server.URL}}}, users: make([]string, people)}
+	for _, users := range []int{1, 100, 101} {
+		p := &product{Region: &region.Region{Nodes: []*region.Node{{URL: server.URL}}}, users: make([]string, users)}
 		for _, work := range workloads {
 			for i, client := range work.start(p, 256) {
 				if err := client(); err != nil {
-					t.Fatalf("%s, client %d of 256 with %d people: %v", work.name, i, people, err)
+					t.Fatalf("%s, client %d of 256 with %d people: %v", work.name, i, users, err)
 				}
 			}
 		}
 	}
 }
 
-func TestCompare_judgesRowsThatBothHave(t *testing.T) {
+func TestCompare_reportsOnlyCommonRows(t *testing.T) {
 	all := products{{Region: &region.Region{}}, {Region: &region.Region{}}}
 	for round, ours := range []float64{1, 2, 30} { // one disturbed round does not count
-		all[0].note("same", ours)
-		all[1].note("same", float64(round+1))
+		all[0].recordCost("same", ours)
+		all[1].recordCost("same", float64(round+1))
 	}
-	all[0].note("dearer", 3)
-	all[1].note("dearer", 2)
-	all[0].note("new", 1)
+	all[0].recordCost("dearer", 3)
+	all[1].recordCost("dearer", 2)
+	all[0].recordCost("new", 1)
 	var report strings.Builder
 	all.compare(&report)
 	if _, rows, _ := strings.Cut(report.String(), "rounds\n"); rows != "  same    1.00  ≤ 1.1, met\n  dearer  1.50  ≤ 1.1, MISSED\n" {
@@ -76,20 +76,20 @@ func TestCompare_judgesRowsThatBothHave(t *testing.T) {
 	}
 }
 
-func TestOthers_waitWhileTheRegionIsBusy(t *testing.T) {
+func TestBystanders_retryWhileRegionIsBusy(t *testing.T) {
 	for status, fails := range map[int]bool{http.StatusServiceUnavailable: false, http.StatusInternalServerError: true} {
-		asked, tries := make(chan struct{}), 0
+		started, tries := make(chan struct{}), 0
 		request := func() error {
 			if tries++; tries == 1 {
-				close(asked)
+				close(started)
 			}
 			if tries <= 3 {
 				return statusError("create", status, nil)
 			}
 			return nil
 		}
-		got := others{request}.during(func() { <-asked })
-		if (got.err != nil) != fails || !fails && got.worst < 3*otherPause {
+		got := bystanders{request}.runDuring(func() { <-started })
+		if (got.err != nil) != fails || !fails && got.worst < 3*bystanderPause {
 			t.Errorf("status %d: waited %s, %v", status, got.worst, got.err)
 		}
 	}

@@ -23,27 +23,27 @@ func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error
 		return err
 	}
 	defer func() { _ = r.Close() }()
-	there, err := (&product{Region: r}).others(ctx)
-	if err = errors.Join(err, p.AgreeOnMove(ctx, p.org, r)); err != nil {
+	destClients, err := (&product{Region: r}).newBystanders(ctx)
+	if err = errors.Join(err, p.PrepareMove(ctx, p.org, r)); err != nil {
 		return err
 	}
-	provider := others{func() error { return p.createAtEither(ctx, r) }}
-	began, own := time.Now(), wait{}
-	beside := there.during(func() { own = provider.during(func() { err = p.MoveOrganization(ctx, p.org, r, 0) }) })
-	if err := errors.Join(err, own.err, beside.err); err != nil {
+	provider := bystanders{func() error { return p.createInEitherCluster(ctx, r) }}
+	began, movedWait := time.Now(), waitResult{}
+	destWait := destClients.runDuring(func() { movedWait = provider.runDuring(func() { err = p.MoveOrganization(ctx, p.org, r, 0) }) })
+	if err := errors.Join(err, movedWait.err, destWait.err); err != nil {
 		return fmt.Errorf("%s: %w", largeMove, err)
 	}
 	_, err = fmt.Fprintf(w, "moved to another cluster in %.0f s: its writes waited %.1f s, those of others there %.1f s; %d MiB resident there\n",
-		time.Since(began).Seconds(), own.worst.Seconds(), beside.worst.Seconds(), residentOf(r.Nodes[0].PID())>>20)
+		time.Since(began).Seconds(), movedWait.worst.Seconds(), destWait.worst.Seconds(), residentBytes(r.Nodes[0].PID())>>20)
 	return err
 }
 
-// createAtEither creates a user in whichever cluster takes the organization's writes.
-func (p *product) createAtEither(ctx context.Context, other *region.Region) (err error) {
+// createInEitherCluster creates a user in whichever cluster takes the organization's writes.
+func (p *product) createInEitherCluster(ctx context.Context, other *region.Region) (err error) {
 	user := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprint("moving-", p.unique.Add(1))}
 	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
 		for _, node := range []*region.Node{p.Nodes[0], other.Nodes[0]} {
-			if err = p.org.At(node).Do(ctx, http.MethodPost, "/Users", user, nil); err == nil {
+			if err = p.org.ProvisioningAPI(node).Do(ctx, http.MethodPost, "/Users", user, nil); err == nil {
 				return nil
 			}
 		}

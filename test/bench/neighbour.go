@@ -14,67 +14,67 @@ import (
 // are measured apart, each with a few clients, at one number of noisy clients that never wait: they come back at once when
 // they are told to come back later.
 const (
-	noisyClients     = 64
-	neighbourClients = 4
-	neighbourPause   = 20 * time.Millisecond // keeps it within its own limit, in all cells alike
-	neighbourPeople  = 200
-	otherPause       = 2 * time.Millisecond // leaves the cores to what they wait for
-	unlimited        = -1
-	usualLimit       = 0 // the default of the settings
+	noisyClients    = 64
+	neighborClients = 4
+	neighborPause   = 20 * time.Millisecond // keeps it within its own limit, in all cells alike
+	neighborUsers   = 200
+	bystanderPause  = 2 * time.Millisecond // leaves the cores to what they wait for
+	unlimited       = -1
+	defaultLimit    = 0 // the default of the settings
 )
 
-var neighbourCells = []struct {
+var neighborCases = []struct {
 	name  string
 	noisy int
 	rate  int // request_rate of the settings
 	work  workload
 }{
-	{"neighbour get, alone", 0, unlimited, (*product).gets},
-	{"neighbour get, limits", noisyClients, usualLimit, (*product).gets},
-	{"neighbour get, no limits", noisyClients, unlimited, (*product).gets},
-	{"neighbour create, alone", 0, unlimited, (*product).creates},
-	{"neighbour create, limits", noisyClients, usualLimit, (*product).creates},
-	{"neighbour create, no limits", noisyClients, unlimited, (*product).creates},
+	{"neighbour get, alone", 0, unlimited, (*product).getClients},
+	{"neighbour get, limits", noisyClients, defaultLimit, (*product).getClients},
+	{"neighbour get, no limits", noisyClients, unlimited, (*product).getClients},
+	{"neighbour create, alone", 0, unlimited, (*product).createClients},
+	{"neighbour create, limits", noisyClients, defaultLimit, (*product).createClients},
+	{"neighbour create, no limits", noisyClients, unlimited, (*product).createClients},
 }
 
-// neighbour makes an organization with a few people beside that of all other rows.
-func (p *product) neighbour(ctx context.Context) (quiet *product, err error) {
+// createNeighbor makes an organization with a few people beside that of all other rows.
+func (p *product) createNeighbor(ctx context.Context) (quiet *product, err error) {
 	quiet = &product{Region: p.Region}
 	if quiet.org, err = p.NewOrganization(ctx, p.Nodes[0], "neighbour", "", "neighbour.example"); err != nil {
 		return nil, err
 	}
-	if quiet.users, err = quiet.fill(neighbourPeople); err != nil {
+	if quiet.users, err = quiet.populate(neighborUsers); err != nil {
 		return nil, fmt.Errorf("fill the neighbour: %w", err)
 	}
 	return quiet, nil
 }
 
-// neighbours makes the cells.
-func (p *product) neighbours(ctx context.Context) ([]cell, error) {
-	quiet, err := p.neighbour(ctx)
+// newNeighborCases makes the cells.
+func (p *product) newNeighborCases(ctx context.Context) ([]benchCase, error) {
+	quiet, err := p.createNeighbor(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var cells []cell
-	for _, n := range neighbourCells {
-		cells = append(cells, cell{n.name, p, func(_ int, d time.Duration) sample {
-			if err := p.limit(ctx, n.rate); err != nil {
+	var cases []benchCase
+	for _, n := range neighborCases {
+		cases = append(cases, benchCase{n.name, p, func(_ int, d time.Duration) sample {
+			if err := p.setRateLimit(ctx, n.rate); err != nil {
 				return sample{err: err}
 			}
-			quieten := p.noise(n.noisy)
-			s := runPaced(n.work(quiet, neighbourClients), d, neighbourPause, noCPU)
-			quieten()
-			if err := p.limit(ctx, unlimited); err != nil {
+			stopNoise := p.startNoise(n.noisy)
+			s := runPaced(n.work(quiet, neighborClients), d, neighborPause, noCPU)
+			stopNoise()
+			if err := p.setRateLimit(ctx, unlimited); err != nil {
 				return sample{err: err}
 			}
 			return s
 		}})
 	}
-	return cells, nil
+	return cases, nil
 }
 
-// limit sets the requests per second that a node takes of one organization, and waits until all nodes have heard of it.
-func (p *product) limit(ctx context.Context, rate int) error {
+// setRateLimit sets the requests per second that a node takes of one organization, and waits until all nodes have heard of it.
+func (p *product) setRateLimit(ctx context.Context, rate int) error {
 	settings := map[string]any{"new_scim": "active", "request_rate": rate}
 	if err := p.Admin(ctx, p.Nodes[0], http.MethodPut, "/settings", settings, nil); err != nil {
 		return err
@@ -87,39 +87,39 @@ func (p *product) limit(ctx context.Context, rate int) error {
 	return nil
 }
 
-// noise starts clients that create and read in turns as fast as they are answered, whatever the answer.
-func (p *product) noise(count int) (stop func()) {
+// startNoise starts clients that create and read in turns as fast as they are answered, whatever the answer.
+func (p *product) startNoise(count int) (stop func()) {
 	var done atomic.Bool
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range count {
-		wait.Go(func() {
+		wg.Go(func() {
 			c := &conn{address: p.host(i)}
 			for !done.Load() {
 				name := fmt.Sprintf("noise%09d", p.unique.Add(1))
-				_, _, _ = c.do(request(http.MethodPost, c.address, p.path("/Users"), p.org.Token, document(name)))
-				_, _, _ = c.do(request(http.MethodGet, c.address, p.path("/Users/"+p.users[i%len(p.users)]), p.org.Token, nil))
+				_, _, _ = c.do(formatRequest(http.MethodPost, c.address, p.path("/Users"), p.org.Token, userDocument(name)))
+				_, _, _ = c.do(formatRequest(http.MethodGet, c.address, p.path("/Users/"+p.users[i%len(p.users)]), p.org.Token, nil))
 			}
 		})
 	}
-	return func() { done.Store(true); wait.Wait() }
+	return func() { done.Store(true); wg.Wait() }
 }
 
-// others are clients of a neighbour, one at each node, who read and write one request after the other.
-type others []client
+// bystanders are clients of a neighbour, one at each node, who read and write one request after the other.
+type bystanders []client
 
-// wait is the longest that one of them waited for an answer.
-type wait struct {
+// waitResult is the longest that one of them waited for an answer.
+type waitResult struct {
 	worst time.Duration
 	err   error
 }
 
-func (p *product) others(ctx context.Context) (others, error) {
-	quiet, err := p.neighbour(ctx)
+func (p *product) newBystanders(ctx context.Context) (bystanders, error) {
+	quiet, err := p.createNeighbor(ctx)
 	if err != nil {
 		return nil, err
 	}
-	reads, writes := quiet.gets(len(p.Nodes)), quiet.creates(len(p.Nodes))
-	all := make(others, len(p.Nodes))
+	reads, writes := quiet.getClients(len(p.Nodes)), quiet.createClients(len(p.Nodes))
+	all := make(bystanders, len(p.Nodes))
 	for i := range all {
 		wrote := false
 		all[i] = func() error {
@@ -133,37 +133,37 @@ func (p *product) others(ctx context.Context) (others, error) {
 	return all, nil
 }
 
-// persist goes on after 503 as an identity provider would, so a stall of more than five seconds is a wait and does not end the run.
-func persist(request client) error {
-	const patience = time.Minute
-	for began := time.Now(); ; time.Sleep(otherPause) {
-		if err := request(); !errors.Is(err, errBusy) || time.Since(began) > patience {
+// retryWhileBusy goes on after 503 as an identity provider would, so a stall of more than five seconds is a wait and does not end the run.
+func retryWhileBusy(request client) error {
+	const timeout = time.Minute
+	for began := time.Now(); ; time.Sleep(bystanderPause) {
+		if err := request(); !errors.Is(err, errBusy) || time.Since(began) > timeout {
 			return err
 		}
 	}
 }
 
-// during lets them work while something is done. Requests that began meanwhile are waited for.
-func (o others) during(work func()) wait {
+// runDuring lets them work while something is done. Requests that began meanwhile are waited for.
+func (b bystanders) runDuring(work func()) waitResult {
 	var done atomic.Bool
 	var running sync.WaitGroup
-	waits := make([]wait, len(o))
-	for i, request := range o {
+	waits := make([]waitResult, len(b))
+	for i, request := range b {
 		running.Go(func() {
 			for !done.Load() && waits[i].err == nil {
 				began := time.Now()
-				waits[i].err = persist(request)
+				waits[i].err = retryWhileBusy(request)
 				waits[i].worst = max(waits[i].worst, time.Since(began))
-				time.Sleep(otherPause)
+				time.Sleep(bystanderPause)
 			}
 		})
 	}
 	work()
 	done.Store(true)
 	running.Wait()
-	all := wait{}
+	all := waitResult{}
 	for _, one := range waits {
-		all = wait{max(all.worst, one.worst), errors.Join(all.err, one.err)}
+		all = waitResult{max(all.worst, one.worst), errors.Join(all.err, one.err)}
 	}
 	return all
 }

@@ -11,8 +11,8 @@ import (
 // clockTick is the unit of CPU times in /proc, fixed at 100 per second on Linux.
 const clockTick = 10 * time.Millisecond
 
-// cpuOf returns a function that adds up the CPU time of processes.
-func cpuOf(pids func() []int) func() time.Duration {
+// cpuTimer returns a function that adds up the CPU time of processes.
+func cpuTimer(pids func() []int) func() time.Duration {
 	return func() time.Duration {
 		var total time.Duration
 		for _, pid := range pids() {
@@ -32,8 +32,8 @@ func cpuOf(pids func() []int) func() time.Duration {
 	}
 }
 
-// residentOf returns the resident memory of a process in bytes.
-func residentOf(pid int) int64 {
+// residentBytes returns the resident memory of a process in bytes.
+func residentBytes(pid int) int64 {
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
 	if err != nil {
 		return 0

@@ -22,18 +22,18 @@ import (
 // The raft yardstick is this same program in three other processes: a raft node each, with the product's settings,
 // raft-boltdb on disk with fsync, plain TCP on loopback, an FSM that does nothing, 1 KB commands, one per entry, callers in
 // the leader's process.
-const raftYardstick = "yardstick-raft"
+const raftBaseline = "yardstick-raft"
 
-type noFSM struct{}
+type nopFSM struct{}
 
-func (noFSM) Apply(*raft.Log) any                 { return nil }
-func (noFSM) Snapshot() (raft.FSMSnapshot, error) { return noSnapshot{}, nil }
-func (noFSM) Restore(in io.ReadCloser) error      { return in.Close() }
+func (nopFSM) Apply(*raft.Log) any                 { return nil }
+func (nopFSM) Snapshot() (raft.FSMSnapshot, error) { return nopSnapshot{}, nil }
+func (nopFSM) Restore(in io.ReadCloser) error      { return in.Close() }
 
-type noSnapshot struct{}
+type nopSnapshot struct{}
 
-func (noSnapshot) Persist(sink raft.SnapshotSink) error { return sink.Close() }
-func (noSnapshot) Release()                             {}
+func (nopSnapshot) Persist(sink raft.SnapshotSink) error { return sink.Close() }
+func (nopSnapshot) Release()                             {}
 
 // serveRaft runs the node that listens on the first of the raft addresses, and answers GET /run?callers=N&ms=M with a
 // sample as JSON, or 503 where it does not lead.
@@ -83,7 +83,7 @@ func startRaft(dir, own string, all []string) (*raft.Raft, error) {
 	cfg.HeartbeatTimeout, cfg.ElectionTimeout = 200*time.Millisecond, 200*time.Millisecond
 	cfg.LeaderLeaseTimeout, cfg.CommitTimeout = 200*time.Millisecond, 2*time.Millisecond
 	cfg.Logger = hclog.NewNullLogger()
-	node, err := raft.NewRaft(cfg, noFSM{}, store, store, raft.NewDiscardSnapshotStore(), transport)
+	node, err := raft.NewRaft(cfg, nopFSM{}, store, store, raft.NewDiscardSnapshotStore(), transport)
 	if err != nil {
 		return nil, err
 	}
@@ -98,11 +98,11 @@ func startRaft(dir, own string, all []string) (*raft.Raft, error) {
 func startRaftNodes(ctx context.Context, dir string, ports []string) ([]string, error) {
 	peers := ports[3:6]
 	for i := range 3 {
-		own, err := newDir(dir, "raft-"+strconv.Itoa(i))
+		nodeDir, err := newDir(dir, "raft-"+strconv.Itoa(i))
 		if err != nil {
 			return nil, err
 		}
-		if _, err := startYardstick(ctx, raftYardstick, ports[i], append([]string{own, peers[i]}, peers...)...); err != nil {
+		if _, err := startBaseline(ctx, raftBaseline, ports[i], append([]string{nodeDir, peers[i]}, peers...)...); err != nil {
 			return nil, err
 		}
 	}
@@ -113,8 +113,8 @@ func startRaftNodes(ctx context.Context, dir string, ports []string) ([]string, 
 func runRaft(addresses []string, callers int, d time.Duration) sample {
 	for range 200 {
 		for _, address := range addresses {
-			s, leads := runRaftAt(address, callers, d)
-			if leads {
+			s, isLeader := runRaftAt(address, callers, d)
+			if isLeader {
 				return s
 			}
 		}
@@ -123,7 +123,7 @@ func runRaft(addresses []string, callers int, d time.Duration) sample {
 	return sample{err: errors.New("bare raft: no leader")}
 }
 
-func runRaftAt(address string, callers int, d time.Duration) (s sample, leads bool) {
+func runRaftAt(address string, callers int, d time.Duration) (s sample, isLeader bool) {
 	resp, err := http.Get(fmt.Sprintf("http://%s/run?callers=%d&ms=%d", address, callers, d.Milliseconds()))
 	if err != nil {
 		return sample{err: err}, true
@@ -136,15 +136,15 @@ func runRaftAt(address string, callers int, d time.Duration) (s sample, leads bo
 	if err != nil || resp.StatusCode != http.StatusOK {
 		return sample{err: fmt.Errorf("bare raft: status %d: %s: %w", resp.StatusCode, raw, err)}, true
 	}
-	var answer struct {
+	var result struct {
 		Rate float64       `json:"rate"`
 		P50  time.Duration `json:"p50"`
 		P99  time.Duration `json:"p99"`
 	}
-	if err := json.Unmarshal(raw, &answer); err != nil {
+	if err := json.Unmarshal(raw, &result); err != nil {
 		return sample{err: err}, true
 	}
-	return sample{rate: answer.Rate, p50: answer.P50, p99: answer.P99}, true
+	return sample{rate: result.Rate, p50: result.P50, p99: result.P99}, true
 }
 
 func newDir(parent, name string) (string, error) {

@@ -12,38 +12,38 @@ import (
 
 // Names of cells that the floors speak of.
 const (
-	loneCreate = "create, alone at the leader"
-	bareGin    = "bare gin GET 1 KB"
-	bareRaft   = "bare raft apply 1 KB"
-	etcdPut    = "etcd put 1 KB"
+	singleCreate = "create, alone at the leader"
+	bareGin      = "bare gin GET 1 KB"
+	bareRaft     = "bare raft apply 1 KB"
+	etcdPut      = "etcd put 1 KB"
 )
 
-// bound is what a figure should keep; the zero bound judges nothing.
-type bound struct{ least, most float64 }
+// goal is what a figure should keep; the zero bound judges nothing.
+type goal struct{ min, max float64 }
 
-// verdict says what is wanted of a figure, and whether it is so.
-func (b bound) verdict(value float64) string {
-	text, kept := fmt.Sprintf("≥ %g", b.least), value >= b.least
-	if b.most > 0 {
-		text, kept = fmt.Sprintf("≤ %g", b.most), value <= b.most
+// evaluate says what is wanted of a figure, and whether it is so.
+func (g goal) evaluate(value float64) string {
+	text, met := fmt.Sprintf("≥ %g", g.min), value >= g.min
+	if g.max > 0 {
+		text, met = fmt.Sprintf("≤ %g", g.max), value <= g.max
 	}
 	switch {
 	case value == 0:
 		return "not measured"
-	case b == bound{}:
+	case g == goal{}:
 		return ""
-	case kept:
+	case met:
 		return text + ", met"
 	}
 	return text + ", MISSED"
 }
 
-// floor is a promise as the median over rounds of a ratio of two cells.
-type floor struct {
+// ratioGoal is a promise as the median over rounds of a ratio of two cells.
+type ratioGoal struct {
 	a, b    string
 	clients int
-	figure  func(sample) float64
-	bound
+	stat    func(sample) float64
+	goal
 }
 
 func rate(s sample) float64 { return s.rate }
@@ -51,17 +51,17 @@ func p50(s sample) float64  { return float64(s.p50) }
 func p99(s sample) float64  { return float64(s.p99) }
 func cpu(s sample) float64  { return float64(s.cpu) }
 
-var floors = []floor{
-	{"create", etcdPut, 64, rate, bound{least: 1}},
-	{"create", etcdPut, 256, rate, bound{least: 1}},
-	{"PATCH active", "create", 64, rate, bound{least: 0.9}},
-	{loneCreate, bareRaft, 1, p50, bound{most: 1.3}},
-	{"get by id", bareGin, 64, rate, bound{least: 0.55}},
-	{"userName eq", bareGin, 64, rate, bound{least: 0.55}},
-	{"page of 100", bareGin, 64, rate, bound{least: 0.1}},
-	{"member of 10,000", "member of 10", 64, cpu, bound{most: 1.15}},
-	{"neighbour get, limits", "neighbour get, no limits", noisyClients, p99, bound{}},
-	{"neighbour create, limits", "neighbour create, no limits", noisyClients, p99, bound{}},
+var ratioGoals = []ratioGoal{
+	{"create", etcdPut, 64, rate, goal{min: 1}},
+	{"create", etcdPut, 256, rate, goal{min: 1}},
+	{"PATCH active", "create", 64, rate, goal{min: 0.9}},
+	{singleCreate, bareRaft, 1, p50, goal{max: 1.3}},
+	{"get by id", bareGin, 64, rate, goal{min: 0.55}},
+	{"userName eq", bareGin, 64, rate, goal{min: 0.55}},
+	{"page of 100", bareGin, 64, rate, goal{min: 0.1}},
+	{"member of 10,000", "member of 10", 64, cpu, goal{max: 1.15}},
+	{"neighbour get, limits", "neighbour get, no limits", noisyClients, p99, goal{}},
+	{"neighbour create, limits", "neighbour create, no limits", noisyClients, p99, goal{}},
 }
 
 func describeMachine(w io.Writer) {
@@ -79,16 +79,16 @@ func describeMachine(w io.Writer) {
 }
 
 // rowNames lists everything that is measured, in the order of the report.
-func rowNames() []string { return slices.Concat(smallRows(), largeNames()) }
+func rowNames() []string { return slices.Concat(smallRowNames(), largeRowNames()) }
 
-// smallRows are those about a directory of the usual size.
-func smallRows() []string {
-	names := []string{idle}
+// smallRowNames are those about a directory of the usual size.
+func smallRowNames() []string {
+	names := []string{idleRow}
 	for _, work := range workloads {
 		names = append(names, work.name)
 	}
-	names = append(names, loneCreate)
-	for _, n := range neighbourCells {
+	names = append(names, singleCreate)
+	for _, n := range neighborCases {
 		names = append(names, n.name)
 	}
 	return append(names, bareGin, bareRaft, etcdPut)
@@ -98,16 +98,16 @@ func report(w io.Writer, s settings, p *product) {
 	fmt.Fprintf(w, "\n%sRequests about %d users\n", p.label, len(p.users))
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\trounds\t\n")
-	var faults []string
+	var failures []string
 	for _, name := range rowNames() {
 		for _, n := range s.clients {
-			samples := p.results[at{name, n}]
+			samples := p.results[resultKey{name, n}]
 			if len(samples) == 0 {
 				continue
 			}
 			for _, sample := range samples {
 				if sample.err != nil {
-					faults = append(faults, fmt.Sprintf("%s at %d clients: %v", name, n, sample.err))
+					failures = append(failures, fmt.Sprintf("%s at %d clients: %v", name, n, sample.err))
 				}
 			}
 			cost := "–"
@@ -119,23 +119,23 @@ func report(w io.Writer, s settings, p *product) {
 		}
 	}
 	_ = t.Flush()
-	for _, fault := range faults {
-		fmt.Fprintln(w, "FAULT", fault)
+	for _, failure := range failures {
+		fmt.Fprintln(w, "FAULT", failure)
 	}
-	if !s.onlyOurs {
-		reportFloors(w, p.results)
+	if !s.skipBaselines {
+		reportRatios(w, p.results)
 	}
 	for _, node := range p.Nodes {
-		fmt.Fprintf(w, "resident memory of %s after the rounds: %d MiB\n", node.Name, residentOf(node.PID())>>20)
+		fmt.Fprintf(w, "resident memory of %s after the rounds: %d MiB\n", node.Name, residentBytes(node.PID())>>20)
 	}
 }
 
-func reportFloors(w io.Writer, all results) {
+func reportRatios(w io.Writer, all results) {
 	fmt.Fprintln(w, "\nratios, medians over the rounds of this run")
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	for _, f := range floors {
-		value := ratio(all[at{f.a, f.clients}], all[at{f.b, f.clients}], f.figure)
-		fmt.Fprintf(t, "  %s / %s, %d clients\t%.2f\t%s\n", f.a, f.b, f.clients, value, f.verdict(value))
+	for _, g := range ratioGoals {
+		value := medianRatio(all[resultKey{g.a, g.clients}], all[resultKey{g.b, g.clients}], g.stat)
+		fmt.Fprintf(t, "  %s / %s, %d clients\t%.2f\t%s\n", g.a, g.b, g.clients, value, g.evaluate(value))
 	}
 	_ = t.Flush()
 	fmt.Fprintln(w)

@@ -17,7 +17,7 @@ import (
 )
 
 // The rows about a large directory have this before their names, for -only.
-const large = "large: "
+const largePrefix = "large: "
 
 // Those that are no operations: each figure is taken once.
 const (
@@ -29,17 +29,17 @@ const (
 )
 
 const (
-	largeCell     = 500 * time.Millisecond // for each operation and round
+	largeDuration = 500 * time.Millisecond // for each operation and round
 	largeRounds   = 6
 	cachedEntries = 200 // more than a node keeps in memory
 )
 
-func largeNames() []string {
-	names := []string{large + largeMemory, large + largeGroup}
+func largeRowNames() []string {
+	names := []string{largePrefix + largeMemory, largePrefix + largeGroup}
 	for _, row := range largeRows {
-		names = append(names, large+row.name)
+		names = append(names, largePrefix+row.name)
 	}
-	return append(names, large+largeWalk, large+largeRestart, large+largeMove)
+	return append(names, largePrefix+largeWalk, largePrefix+largeRestart, largePrefix+largeMove)
 }
 
 // measureScale fills fresh regions, weighs them, asks what is asked of large directories, restarts them and moves one.
@@ -50,11 +50,11 @@ func measureScale(ctx context.Context, w io.Writer, s settings, dir string) erro
 		return err
 	}
 	defer all.compare(w)
-	if err := all.each(func(p *product) error { return grow(ctx, w, p, s) }); err != nil {
+	if err := all.each(func(p *product) error { return populateLarge(ctx, w, p, s) }); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(largeNames(), func(name string) bool {
-		return s.wants(name) && name != large+largeMemory && name != large+largeRestart
+	if slices.ContainsFunc(largeRowNames(), func(name string) bool {
+		return s.isSelected(name) && name != largePrefix+largeMemory && name != largePrefix+largeRestart
 	}) {
 		if err := measureGroups(ctx, w, all, max(largeRounds, s.rounds)); err != nil {
 			return err
@@ -63,50 +63,50 @@ func measureScale(ctx context.Context, w io.Writer, s settings, dir string) erro
 			return err
 		}
 	}
-	if s.wants(large + largeWalk) {
+	if s.isSelected(largePrefix + largeWalk) {
 		if err := all.each(func(p *product) error { return measureWalk(w, p) }); err != nil {
 			return err
 		}
 	}
-	if s.wants(large + largeRestart) {
+	if s.isSelected(largePrefix + largeRestart) {
 		if err := measureRestarts(ctx, w, all, s); err != nil {
 			return err
 		}
 	}
-	if s.wants(large + largeMove) {
+	if s.isSelected(largePrefix + largeMove) {
 		return measureMove(ctx, w, all[0], filepath.Join(dir, "destination"))
 	}
 	return nil
 }
 
-// grow fills a region, and weighs it.
-func grow(ctx context.Context, w io.Writer, p *product, s settings) error {
-	before, err := heaps(ctx, p.Region)
+// populateLarge fills a region, and weighs it.
+func populateLarge(ctx context.Context, w io.Writer, p *product, s settings) error {
+	before, err := heapSizes(ctx, p.Region)
 	if err != nil {
 		return err
 	}
 	began := time.Now()
-	more, err := p.fill(s.large - len(p.users))
+	added, err := p.populate(s.large - len(p.users))
 	if err != nil {
 		return err
 	}
-	p.users = append(p.users, more...)
-	fmt.Fprintf(w, "\n%s%d users of 1 KB, created at %.0f/s\n", p.label, s.large, float64(len(more))/time.Since(began).Seconds())
-	if !s.wants(large + largeMemory) {
+	p.users = append(p.users, added...)
+	fmt.Fprintf(w, "\n%s%d users of 1 KB, created at %.0f/s\n", p.label, s.large, float64(len(added))/time.Since(began).Seconds())
+	if !s.isSelected(largePrefix + largeMemory) {
 		return nil
 	}
-	return errors.Join(weigh(ctx, w, p, before, len(more)), measureFiles(ctx, w, p))
+	return errors.Join(measureMemory(ctx, w, p, before, len(added)), measureFiles(ctx, w, p))
 }
 
 func measureWalk(w io.Writer, p *product) error {
 	began := time.Now()
-	users, pages, err := p.walk()
+	users, pages, err := p.listAllUsers()
 	if err != nil {
 		return fmt.Errorf("cursor walk: %w", err)
 	}
-	took := time.Since(began)
-	p.note(large+largeWalk, took.Seconds()/float64(pages))
-	_, err = fmt.Fprintf(w, "%s%s: %d users on %d pages of 1,000 in %s\n", p.label, largeWalk, users, pages, took.Round(time.Millisecond))
+	elapsed := time.Since(began)
+	p.recordCost(largePrefix+largeWalk, elapsed.Seconds()/float64(pages))
+	_, err = fmt.Fprintf(w, "%s%s: %d users on %d pages of 1,000 in %s\n", p.label, largeWalk, users, pages, elapsed.Round(time.Millisecond))
 	return err
 }
 
@@ -114,31 +114,31 @@ func measureWalk(w io.Writer, p *product) error {
 func measureRestarts(ctx context.Context, w io.Writer, all products, s settings) error {
 	for _, p := range slices.Backward(all) {
 		all.close()
-		alone, err := startAlone(ctx, p.Nodes[0])
+		alone, err := timeSingleStart(ctx, p.Nodes[0])
 		if err != nil {
 			return err
 		}
 		fmt.Fprintf(w, "%sa killed node, alone on the machine: has its data again after %.2f s\n", p.label, alone.Seconds())
-		took, err := restart(ctx, p)
+		elapsed, err := timeRestart(ctx, p)
 		if err != nil {
 			return err
 		}
-		p.note(large+largeRestart, took.Seconds())
-		fmt.Fprintf(w, "%sall nodes killed and restarted: first acknowledged write after %.2f s, wanted %s\n", p.label, took.Seconds(), restartBound(s.large).verdict(took.Seconds()))
+		p.recordCost(largePrefix+largeRestart, elapsed.Seconds())
+		fmt.Fprintf(w, "%sall nodes killed and restarted: first acknowledged write after %.2f s, wanted %s\n", p.label, elapsed.Seconds(), restartGoal(s.large).evaluate(elapsed.Seconds()))
 	}
 	return nil
 }
 
-// restartBound is in seconds: they grow with the directory.
-func restartBound(people int) bound {
-	if people > usualLarge {
-		return bound{most: 10}
+// restartGoal is in seconds: they grow with the directory.
+func restartGoal(users int) goal {
+	if users > defaultLargeUsers {
+		return goal{max: 10}
 	}
-	return bound{most: 1.5}
+	return goal{max: 1.5}
 }
 
-// weigh prints what the memory of a node holds for each of the people who came since before.
-func weigh(ctx context.Context, w io.Writer, p *product, before []float64, people int) error {
+// measureMemory prints what the memory of a node holds for each of the people who came since before.
+func measureMemory(ctx context.Context, w io.Writer, p *product, before []float64, users int) error {
 	// Results are remembered for some seconds, and forgotten as later writes come. The newest entries of the log stay in memory, and those
 	// of the filling are large. What is left is what a user costs.
 	time.Sleep(20 * time.Second)
@@ -147,21 +147,21 @@ func weigh(ctx context.Context, w io.Writer, p *product, before []float64, peopl
 	}
 	c := &conn{address: p.host(0)}
 	for i := range cachedEntries {
-		if _, err := p.create(c, "after"+strconv.Itoa(i)); err != nil {
+		if _, err := p.createUser(c, "after"+strconv.Itoa(i)); err != nil {
 			return err
 		}
 	}
-	after, err := heaps(ctx, p.Region)
+	after, err := heapSizes(ctx, p.Region)
 	if err != nil {
 		return err
 	}
 	heap, resident := 0.0, int64(0)
 	for i, node := range p.Nodes {
-		heap = max(heap, (after[i]-before[i])/float64(people))
-		resident = max(resident, residentOf(node.PID()))
+		heap = max(heap, (after[i]-before[i])/float64(users))
+		resident = max(resident, residentBytes(node.PID()))
 	}
-	p.note(large+largeMemory, heap)
-	_, err = fmt.Fprintf(w, "memory: %.0f B of live heap a user, wanted %s; %d MiB resident at most\n", heap, bound{most: 1300}.verdict(heap), resident>>20)
+	p.recordCost(largePrefix+largeMemory, heap)
+	_, err = fmt.Fprintf(w, "memory: %.0f B of live heap a user, wanted %s; %d MiB resident at most\n", heap, goal{max: 1300}.evaluate(heap), resident>>20)
 	return err
 }
 
@@ -169,10 +169,10 @@ func weigh(ctx context.Context, w io.Writer, p *product, before []float64, peopl
 // has become quiet begins another within seconds.
 func awaitSnapshots(ctx context.Context, r *region.Region) error {
 	const quiet = 5 * time.Second
-	ctx, cancel := context.WithTimeout(ctx, restartLimit)
+	ctx, cancel := context.WithTimeout(ctx, restartTimeout)
 	defer cancel()
 	for seen := time.Now(); time.Since(seen) < quiet; {
-		if err := pause.For(ctx, pollPause); err != nil {
+		if err := pause.For(ctx, pollInterval); err != nil {
 			return fmt.Errorf("wait for snapshots to finish: %w", err)
 		}
 		for _, node := range r.Nodes {
@@ -185,12 +185,12 @@ func awaitSnapshots(ctx context.Context, r *region.Region) error {
 }
 
 const (
-	restartLimit = 5 * time.Minute
-	pollPause    = 5 * time.Millisecond
+	restartTimeout = 5 * time.Minute
+	pollInterval   = 5 * time.Millisecond
 )
 
-// startAlone measures how long a node needs for its data when no other one shares the machine, and kills it again.
-func startAlone(ctx context.Context, node *region.Node) (time.Duration, error) {
+// timeSingleStart measures how long a node needs for its data when no other one shares the machine, and kills it again.
+func timeSingleStart(ctx context.Context, node *region.Node) (time.Duration, error) {
 	began := time.Now()
 	if err := node.Start(); err != nil {
 		return 0, err
@@ -200,15 +200,15 @@ func startAlone(ctx context.Context, node *region.Node) (time.Duration, error) {
 		if err == nil {
 			return time.Since(began), node.Kill()
 		}
-		if time.Since(began) > restartLimit || ctx.Err() != nil {
+		if time.Since(began) > restartTimeout || ctx.Err() != nil {
 			return 0, fmt.Errorf("a node alone: %w", err)
 		}
-		_ = pause.For(ctx, pollPause)
+		_ = pause.For(ctx, pollInterval)
 	}
 }
 
-// restart starts all nodes again, which were killed, and measures until the first acknowledged write.
-func restart(ctx context.Context, p *product) (time.Duration, error) {
+// timeRestart starts all nodes again, which were killed, and measures until the first acknowledged write.
+func timeRestart(ctx context.Context, p *product) (time.Duration, error) {
 	began := time.Now()
 	for _, node := range p.Nodes {
 		if err := node.Start(); err != nil {
@@ -216,27 +216,27 @@ func restart(ctx context.Context, p *product) (time.Duration, error) {
 		}
 	}
 	c := &conn{address: p.host(0)}
-	var last error
-	for time.Since(began) < restartLimit {
-		if _, last = p.create(c, fmt.Sprintf("restart-%d", time.Since(began))); last == nil {
+	var lastErr error
+	for time.Since(began) < restartTimeout {
+		if _, lastErr = p.createUser(c, fmt.Sprintf("restart-%d", time.Since(began))); lastErr == nil {
 			return time.Since(began), nil
 		}
-		_ = pause.For(ctx, pollPause)
+		_ = pause.For(ctx, pollInterval)
 	}
-	return 0, fmt.Errorf("no write %s after the restart: %w", restartLimit, last)
+	return 0, fmt.Errorf("no write %s after the restart: %w", restartTimeout, lastErr)
 }
 
-// heaps asks every node to collect garbage and returns its live heap in bytes.
-func heaps(ctx context.Context, r *region.Region) ([]float64, error) {
-	if _, err := metric(ctx, r, "/debug/pprof/heap?gc=1", ""); err != nil {
+// heapSizes asks every node to collect garbage and returns its live heap in bytes.
+func heapSizes(ctx context.Context, r *region.Region) ([]float64, error) {
+	if _, err := scrapeMetric(ctx, r, "/debug/pprof/heap?gc=1", ""); err != nil {
 		return nil, err
 	}
-	return metric(ctx, r, "/metrics", "go_memstats_heap_alloc_bytes")
+	return scrapeMetric(ctx, r, "/metrics", "go_memstats_heap_alloc_bytes")
 }
 
-// metric reads a path of every node's operations listener, and returns the value of the metric of this name on each; with no
+// scrapeMetric reads a path of every node's operations listener, and returns the value of the metric of this name on each; with no
 // name it reads only.
-func metric(ctx context.Context, r *region.Region, path, name string) ([]float64, error) {
+func scrapeMetric(ctx context.Context, r *region.Region, path, name string) ([]float64, error) {
 	var values []float64
 	for _, node := range r.Nodes {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, node.Ops+path, nil)

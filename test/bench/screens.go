@@ -9,8 +9,8 @@ import (
 	"domicile/test/region"
 )
 
-// visitor opens the console as the operator does, and returns the cookie of the browser.
-func (p *product) visitor(ctx context.Context) (string, error) {
+// consoleCookie opens the console as the operator does, and returns the cookie of the browser.
+func (p *product) consoleCookie(ctx context.Context) (string, error) {
 	var link api.ConsoleLink
 	if err := p.Admin(ctx, p.Nodes[0], http.MethodPost, "/console-links", nil, &link); err != nil {
 		return "", err
@@ -34,10 +34,10 @@ func (p *product) visitor(ctx context.Context) (string, error) {
 	return "", fmt.Errorf("the link opened no console: status %d", resp.StatusCode)
 }
 
-// screens makes clients that open a page of the organization's console again and again.
-func screens(page func(p *product, n int) string) workload {
+// consoleWorkload makes clients that open a page of the organization's console again and again.
+func consoleWorkload(page func(p *product, n int) string) workload {
 	return func(p *product, count int) []client {
-		cookie, err := p.visitor(context.Background())
+		cookie, err := p.consoleCookie(context.Background())
 		if err != nil {
 			return []client{func() error { return err }}
 		}

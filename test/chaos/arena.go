@@ -9,74 +9,74 @@ import (
 	"time"
 )
 
-// arena is the two regions: one is struck, the other must not notice.
-type arena struct {
+// harness is the two regions: one is struck, the other must not notice.
+type harness struct {
 	settings
 	network  *network
 	packets  *capture
 	rng      *rand.Rand
-	struck   *side
-	other    *side
+	target   *testCluster
+	other    *testCluster
 	stopLoad context.CancelFunc
 }
 
 // bystanders are the clients of the other region.
 const bystanders = 3
 
-// openArena starts both regions and their load.
-func openArena(ctx context.Context, s settings) (*arena, error) {
-	n, err := openNetwork(s.dir)
+// startHarness starts both regions and their load.
+func startHarness(ctx context.Context, s settings) (*harness, error) {
+	n, err := setUpNetwork(s.dir)
 	if err != nil {
 		return nil, err
 	}
-	a := &arena{settings: s, network: n, rng: random(s.seed, "strikes", 0)}
-	if a.packets, err = startCapture(); err != nil {
+	h := &harness{settings: s, network: n, rng: newRand(s.seed, "strikes", 0)}
+	if h.packets, err = startCapture(); err != nil {
 		return nil, err
 	}
-	if a.struck, err = openSide(ctx, n, s, "us", "us"); err != nil {
+	if h.target, err = startCluster(ctx, n, s, "us", "us"); err != nil {
 		return nil, err
 	}
-	if a.other, err = openSide(ctx, n, s, "eu", "eu"); err != nil {
-		return nil, errors.Join(err, a.struck.region.Close())
+	if h.other, err = startCluster(ctx, n, s, "eu", "eu"); err != nil {
+		return nil, errors.Join(err, h.target.region.Close())
 	}
-	loading, stop := context.WithCancel(ctx)
-	a.stopLoad = stop
-	err = errors.Join(a.struck.found(loading), a.other.found(loading))
+	loadCtx, stop := context.WithCancel(ctx)
+	h.stopLoad = stop
+	err = errors.Join(h.target.setUp(loadCtx), h.other.setUp(loadCtx))
 	if err == nil {
 		err = errors.Join(
-			a.struck.load(loading, s.writers, s.readers, s.think, s.seed),
-			a.other.load(loading, bystanders, bystanders, 20*time.Millisecond, s.seed),
+			h.target.startClients(loadCtx, s.writers, s.readers, s.think, s.seed),
+			h.other.startClients(loadCtx, bystanders, bystanders, 20*time.Millisecond, s.seed),
 		)
 	}
 	if err == nil {
-		err = errors.Join(a.struck.follow(loading, s.seed), a.other.follow(loading, s.seed), a.struck.keepTables(ctx, s))
+		err = errors.Join(h.target.startConsumers(loadCtx, s.seed), h.other.startConsumers(loadCtx, s.seed), h.target.startPostgresMirror(ctx, s))
 	}
 	if err != nil {
-		return nil, errors.Join(err, a.close())
+		return nil, errors.Join(err, h.close())
 	}
-	return a, nil
+	return h, nil
 }
 
-// openCluster starts one more cluster of the region that is struck.
-func (a *arena) openCluster(ctx context.Context) (*side, error) {
-	return openSide(ctx, a.network, a.settings, a.struck.region.ID, fmt.Sprint("cluster", a.network.links))
+// startExtraCluster starts one more cluster of the region that is struck.
+func (h *harness) startExtraCluster(ctx context.Context) (*testCluster, error) {
+	return startCluster(ctx, h.network, h.settings, h.target.region.ID, fmt.Sprint("cluster", h.network.links))
 }
 
-func (a *arena) close() error {
-	a.stopLoad()
-	return errors.Join(a.struck.close(), a.other.close(), a.packets.socket.Close(), unmount(a.struck.places))
+func (h *harness) close() error {
+	h.stopLoad()
+	return errors.Join(h.target.close(), h.other.close(), h.packets.socket.Close(), unmount(h.target.nodes))
 }
 
 // row is the outcome of one kind of strike.
 type row struct {
-	name   string
-	goal   goal
-	limit  time.Duration
-	trials int
-	gaps   []time.Duration // of the measured times
-	whole  time.Duration   // the longest in whole trials, restarts included
-	tally  *tally
-	err    error // what kept it from running, or from being whole again
+	name       string
+	goal       goal
+	limit      time.Duration
+	trials     int
+	gaps       []time.Duration // of the measured times
+	overallGap time.Duration   // the longest in whole trials, restarts included
+	stats      *stats
+	err        error // what kept it from running, or from being whole again
 }
 
 // failures are the reasons why the row fails.
@@ -85,11 +85,11 @@ func (r *row) failures() []string {
 	if r.err != nil {
 		all = append(all, r.err.Error())
 	}
-	if r.tally.faults > 0 {
-		all = append(all, fmt.Sprintf("%d broken promises", r.tally.faults))
+	if r.stats.violations > 0 {
+		all = append(all, fmt.Sprintf("%d broken promises", r.stats.violations))
 	}
-	if r.whole > r.limit {
-		all = append(all, fmt.Sprintf("a gap of %s, above the limit of %s", r.whole.Round(time.Millisecond), r.limit))
+	if r.overallGap > r.limit {
+		all = append(all, fmt.Sprintf("a gap of %s, above the limit of %s", r.overallGap.Round(time.Millisecond), r.limit))
 	}
 	return all
 }
@@ -109,41 +109,41 @@ func (r *row) worst() time.Duration {
 	return slices.Max(r.gaps)
 }
 
-// strikeAll runs the table. A region that does not become whole again ends it: what follows would only repeat that.
-func (a *arena) strikeAll(ctx context.Context) []row {
+// runNemeses runs the table. A region that does not become whole again ends it: what follows would only repeat that.
+func (h *harness) runNemeses(ctx context.Context) []row {
 	var rows []row
-	for _, n := range nemeses(a.kills) {
-		if !a.only.MatchString(n.name) {
+	for _, n := range nemeses(h.kills) {
+		if !h.only.MatchString(n.name) {
 			continue
 		}
-		if a.short {
+		if h.short {
 			n.trials = n.short
 		}
-		rows = append(rows, a.strike(ctx, n))
+		rows = append(rows, h.runNemesis(ctx, n))
 		printProgress(&rows[len(rows)-1])
-		if err := a.struck.settle(ctx); err != nil || ctx.Err() != nil {
+		if err := h.target.awaitHealthy(ctx); err != nil || ctx.Err() != nil {
 			break
 		}
 	}
 	return rows
 }
 
-// strike runs the trials of one kind and the audit after them.
-func (a *arena) strike(ctx context.Context, n nemesis) row {
+// runNemesis runs the trials of one kind and the audit after them.
+func (h *harness) runNemesis(ctx context.Context, n nemesis) row {
 	r := row{name: n.name, goal: n.goal, limit: n.limit}
 	if n.prepare != nil {
-		r.err = n.prepare(ctx, a)
+		r.err = n.prepare(ctx, h)
 	}
 	var trials []*trial
 	for len(trials) < n.trials && r.err == nil {
-		t := &trial{side: a.struck, rng: a.rng, openCluster: a.openCluster}
+		t := &trial{cluster: h.target, rng: h.rng, startExtraCluster: h.startExtraCluster}
 		trials = append(trials, t)
-		r.err = a.try(ctx, n, t)
+		r.err = h.runTrial(ctx, n, t)
 	}
 	if ctx.Err() == nil {
-		a.struck.audit(ctx)
+		h.target.audit(ctx)
 	}
-	r.tally = a.struck.score.turn()
+	r.stats = h.target.recorder.takeStats()
 	for _, t := range trials {
 		if len(t.measured) == 0 {
 			continue
@@ -151,65 +151,65 @@ func (a *arena) strike(ctx context.Context, n nemesis) row {
 		r.trials++
 		worst := time.Duration(0)
 		for _, m := range t.measured {
-			worst = max(worst, gap(r.tally.acks, m, n.everyone))
+			worst = max(worst, longestGap(r.stats.acks, m, n.allNodes))
 		}
 		r.gaps = append(r.gaps, worst)
-		r.whole = max(r.whole, gap(r.tally.acks, span{t.measured[0].from, t.ended}, n.everyone))
+		r.overallGap = max(r.overallGap, longestGap(r.stats.acks, span{t.measured[0].from, t.ended}, n.allNodes))
 	}
 	return r
 }
 
-// try is one trial, from a whole region to a whole region: whatever the strike ended is started again.
-func (a *arena) try(ctx context.Context, n nemesis, t *trial) error {
-	settling := time.Duration(300+a.rng.IntN(400)) * time.Millisecond // so that strikes meet every phase of the heartbeats
-	if err := errors.Join(a.struck.settle(ctx), rest(ctx, settling)); err != nil {
+// runTrial is one trial, from a whole region to a whole region: whatever the strike ended is started again.
+func (h *harness) runTrial(ctx context.Context, n nemesis, t *trial) error {
+	delay := time.Duration(300+h.rng.IntN(400)) * time.Millisecond // so that strikes meet every phase of the heartbeats
+	if err := errors.Join(h.target.awaitHealthy(ctx), sleep(ctx, delay)); err != nil {
 		return err
 	}
-	err := n.do(ctx, t)
-	for _, p := range a.struck.places {
-		if p.node.PID() == 0 && ctx.Err() == nil {
-			err = errors.Join(err, p.start())
+	err := n.inject(ctx, t)
+	for _, tn := range h.target.nodes {
+		if tn.node.PID() == 0 && ctx.Err() == nil {
+			err = errors.Join(err, tn.start())
 		}
 	}
-	err = errors.Join(err, a.struck.settle(ctx))
+	err = errors.Join(err, h.target.awaitHealthy(ctx))
 	t.ended = time.Now()
-	t.observed()
-	for _, p := range a.struck.places {
-		p.pardon()
+	t.stopMeasuring()
+	for _, tn := range h.target.nodes {
+		tn.endFault()
 	}
 	return err
 }
 
-// followers returns what the applications got that follow the region's changes, once they have everything.
-func (a *arena) followers(ctx context.Context) []row {
-	s := a.struck
-	s.gate.Lock()
-	defer s.gate.Unlock()
-	err := s.hook.finish(ctx, s.mirror)
-	told := s.score.turn()
-	told.reads = len(s.hook.post.lags)
-	compared := s.tables.audit(ctx)
-	kept := s.score.turn()
-	kept.reads = compared
+// auditConsumers returns what the applications got that follow the region's changes, once they have everything.
+func (h *harness) auditConsumers(ctx context.Context) []row {
+	tc := h.target
+	tc.gate.Lock()
+	defer tc.gate.Unlock()
+	err := tc.hook.finish(ctx, tc.mirror)
+	webhookStats := tc.recorder.takeStats()
+	webhookStats.reads = len(tc.hook.checker.lags)
+	compared := tc.tables.audit(ctx)
+	tableStats := tc.recorder.takeStats()
+	tableStats.reads = compared
 	return []row{
-		{name: "change to mirror", trials: 1, gaps: s.mirror.lags, tally: &tally{reads: len(s.mirror.lags)}},
-		{name: "change to webhook", trials: 1, gaps: s.hook.post.lags, tally: told, err: err},
-		{name: "tables in PostgreSQL", trials: 1, tally: kept},
+		{name: "change to mirror", trials: 1, gaps: tc.mirror.lags, stats: &stats{reads: len(tc.mirror.lags)}},
+		{name: "change to webhook", trials: 1, gaps: tc.hook.checker.lags, stats: webhookStats, err: err},
+		{name: "tables in PostgreSQL", trials: 1, stats: tableStats},
 	}
 }
 
-// bystander audits the region that nobody struck, and returns its row.
-func (a *arena) bystander(ctx context.Context) row {
+// auditOtherRegion audits the region that nobody struck, and returns its row.
+func (h *harness) auditOtherRegion(ctx context.Context) row {
 	if ctx.Err() == nil {
-		a.other.audit(ctx)
+		h.other.audit(ctx)
 	}
-	r := row{name: "the other region", limit: gateGap, trials: 1, tally: a.other.score.turn()}
-	if acks := r.tally.acks; len(acks) > 0 {
-		r.whole = gap(acks, span{acks[0].at, acks[len(acks)-1].at}, false)
-		r.gaps = []time.Duration{r.whole}
+	r := row{name: "the other region", limit: defaultGapLimit, trials: 1, stats: h.other.recorder.takeStats()}
+	if acks := r.stats.acks; len(acks) > 0 {
+		r.overallGap = longestGap(acks, span{acks[0].at, acks[len(acks)-1].at}, false)
+		r.gaps = []time.Duration{r.overallGap}
 	}
-	if r.tally.refused > 0 {
-		r.err = fmt.Errorf("%d requests were refused", r.tally.refused)
+	if r.stats.healthy503s > 0 {
+		r.err = fmt.Errorf("%d requests were refused", r.stats.healthy503s)
 	}
 	return r
 }

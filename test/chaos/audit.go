@@ -18,36 +18,36 @@ import (
 
 // audit stops the clients between two steps, looks at everything on every node, and compares the nodes. What is wrong
 // becomes a fault.
-func (s *side) audit(ctx context.Context) {
-	s.gate.Lock()
-	defer s.gate.Unlock()
-	if s.mirror != nil {
-		s.hook.audit(ctx, s.mirror)
+func (tc *testCluster) audit(ctx context.Context) {
+	tc.gate.Lock()
+	defer tc.gate.Unlock()
+	if tc.mirror != nil {
+		tc.hook.audit(ctx, tc.mirror)
 	}
-	if s.tables != nil {
-		s.tables.audit(ctx)
+	if tc.tables != nil {
+		tc.tables.audit(ctx)
 	}
-	for _, b := range s.books {
-		for _, p := range s.places {
-			found, err := s.walk(ctx, b, p)
+	for _, org := range tc.orgs {
+		for _, tn := range tc.nodes {
+			found, err := tc.readInventory(ctx, org, tn)
 			if err != nil {
-				s.score.fault("audit of %s: %v", p.node.Name, err)
+				tc.recorder.violationf("audit of %s: %v", tn.node.Name, err)
 				continue
 			}
-			for _, fault := range found.compare(b) {
-				s.score.fault("audit of %s: %s", p.node.Name, fault)
+			for _, violation := range found.compare(org) {
+				tc.recorder.violationf("audit of %s: %s", tn.node.Name, violation)
 			}
-			if s.mirror != nil {
-				s.mirror.compare(b, found, p)
+			if tc.mirror != nil {
+				tc.mirror.compare(org, found, tn)
 			}
 		}
 	}
-	if err := errors.Join(s.compareDigests(ctx), s.findAlarms()); err != nil {
-		s.score.fault("%v", err)
+	if err := errors.Join(tc.compareDigests(ctx), tc.checkAlarms()); err != nil {
+		tc.recorder.violationf("%v", err)
 	}
-	for _, b := range s.books {
-		if _, err := s.region.CompareAccess(ctx, region.Organization{ID: b.organization, Token: b.token}); err != nil {
-			s.score.fault("%v", err)
+	for _, org := range tc.orgs {
+		if _, err := tc.region.CompareAccess(ctx, region.Organization{ID: org.id, Token: org.token}); err != nil {
+			tc.recorder.violationf("%v", err)
 		}
 	}
 }
@@ -59,28 +59,28 @@ type inventory struct {
 	total, listed        int
 }
 
-// auditPage is how many users the audit asks for at a time.
-const auditPage = 500
+// auditPageSize is how many users the audit asks for at a time.
+const auditPageSize = 500
 
-// walk pages through the users of an organization and reads its group.
-func (s *side) walk(ctx context.Context, b *book, p *place) (*inventory, error) {
-	c := newClient(s.places, b.token)
+// readInventory pages through the users of an organization and reads its group.
+func (tc *testCluster) readInventory(ctx context.Context, org *orgModel, tn *testNode) (*inventory, error) {
+	c := newClient(tc.nodes, org.token)
 	defer c.close()
-	get := func(path string) (answer, error) {
-		a := c.do(p.index, http.MethodGet, "/scim/v2/"+b.organization+path, nil)
-		if a.status != http.StatusOK {
-			return a, fmt.Errorf("GET %s: %s %d %v: %.300s", path, a.outcome, a.status, a.err, a.body)
+	get := func(path string) (response, error) {
+		resp := c.do(tn.index, http.MethodGet, "/scim/v2/"+org.id+path, nil)
+		if resp.status != http.StatusOK {
+			return resp, fmt.Errorf("GET %s: %s %d %v: %.300s", path, resp.outcome, resp.status, resp.err, resp.body)
 		}
-		return a, ctx.Err()
+		return resp, ctx.Err()
 	}
 	found := &inventory{byName: map[string][]user{}, byExternalID: map[string][]user{}}
 	for {
-		query := url.Values{"startIndex": {fmt.Sprint(found.listed + 1)}, "count": {fmt.Sprint(auditPage)}}
-		a, err := get("/Users?" + query.Encode())
+		query := url.Values{"startIndex": {fmt.Sprint(found.listed + 1)}, "count": {fmt.Sprint(auditPageSize)}}
+		resp, err := get("/Users?" + query.Encode())
 		if err != nil {
 			return nil, err
 		}
-		users, total, err := decodeList(a.body)
+		users, total, err := decodeList(resp.body)
 		if err != nil {
 			return nil, err
 		}
@@ -89,11 +89,11 @@ func (s *side) walk(ctx context.Context, b *book, p *place) (*inventory, error) 
 			break
 		}
 	}
-	a, err := get("/Groups/" + b.group)
+	resp, err := get("/Groups/" + org.group)
 	if err != nil {
 		return nil, err
 	}
-	found.members, err = decodeMembers(a.body)
+	found.members, err = decodeMembers(resp.body)
 	return found, err
 }
 
@@ -107,60 +107,60 @@ func (i *inventory) add(users []user, total int) {
 }
 
 // compare says, a line each, where the inventory contradicts the book. No client may be at work.
-func (i *inventory) compare(b *book) []string {
-	var faults []string
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }
+func (i *inventory) compare(org *orgModel) []string {
+	var violations []string
+	addViolation := func(format string, args ...any) { violations = append(violations, fmt.Sprintf(format, args...)) }
 	known := map[string]bool{}
-	once := func(userName, externalID string, r *register, shows func(n int) func(int64) bool) {
+	checkUser := func(userName, externalID string, r *register, matcher func(n int) func(int64) bool) {
 		known[userName] = true
-		named, tagged := len(i.byName[userName]), len(i.byExternalID[externalID])
-		if named > 1 || tagged != named {
-			fault("%s is there %d times by name and %d times by external id", userName, named, tagged)
+		nameCount, externalIDCount := len(i.byName[userName]), len(i.byExternalID[externalID])
+		if nameCount > 1 || externalIDCount != nameCount {
+			addViolation("%s is there %d times by name and %d times by external id", userName, nameCount, externalIDCount)
 		}
-		if err := r.observe(r.floor(), shows(named)); err != nil {
-			fault("%s is there %d times: it %v", userName, named, err)
+		if err := r.observe(r.floor(), matcher(nameCount)); err != nil {
+			addViolation("%s is there %d times: it %v", userName, nameCount, err)
 		}
 	}
-	for _, c := range b.counters {
-		once(c.userName, c.userName, &c.register, func(n int) func(int64) bool {
+	for _, c := range org.counters {
+		checkUser(c.userName, c.userName, &c.register, func(n int) func(int64) bool {
 			if n == 0 {
-				return c.shows("")
+				return c.matcher("")
 			}
-			return c.shows(i.byName[c.userName][0].DisplayName)
+			return c.matcher(i.byName[c.userName][0].DisplayName)
 		})
 	}
-	for _, l := range b.allLives() {
-		once(l.userName, l.externalID, &l.register, func(n int) func(int64) bool { return l.shows(n > 0) })
+	for _, l := range org.allLifecycles() {
+		checkUser(l.userName, l.externalID, &l.register, func(n int) func(int64) bool { return l.matcher(n > 0) })
 	}
-	for _, l := range b.links {
-		if err := l.observe(l.floor(), l.shows(i.members[l.member])); err != nil {
-			fault("membership %v of %s: it %v", i.members[l.member], l.member, err)
+	for _, m := range org.memberships {
+		if err := m.observe(m.floor(), m.matcher(i.members[m.member])); err != nil {
+			addViolation("membership %v of %s: it %v", i.members[m.member], m.member, err)
 		}
 	}
 	for name := range i.byName {
 		if !known[name] {
-			fault("nobody created %s", name)
+			addViolation("nobody created %s", name)
 		}
 	}
 	if i.listed != i.total {
-		fault("%d users were listed, totalResults is %d", i.listed, i.total)
+		addViolation("%d users were listed, totalResults is %d", i.listed, i.total)
 	}
-	return faults
+	return violations
 }
 
 // alarms are in the log lines of a node that believes that its data differs, however briefly.
 var alarms = []string{"nodes hold different data", "this node is excluded", "data differs from its leader"}
 
-// findAlarms returns an error if a node has ever raised such an alarm. No fault of this run makes nodes differ.
-func (s *side) findAlarms() error {
-	for _, p := range s.places {
-		log, err := os.ReadFile(p.node.Log())
+// checkAlarms returns an error if a node has ever raised such an alarm. No fault of this run makes nodes differ.
+func (tc *testCluster) checkAlarms() error {
+	for _, tn := range tc.nodes {
+		log, err := os.ReadFile(tn.node.Log())
 		if err != nil && !errors.Is(err, os.ErrNotExist) { // The fake nodes that test this checker have no log.
 			return err
 		}
 		for _, alarm := range alarms {
 			if bytes.Contains(log, []byte(alarm)) {
-				return fmt.Errorf("ALARM: %s has logged %q", p.node.Name, alarm)
+				return fmt.Errorf("ALARM: %s has logged %q", tn.node.Name, alarm)
 			}
 		}
 	}
@@ -171,11 +171,11 @@ func (s *side) findAlarms() error {
 const digestTimeout = 30 * time.Second
 
 // compareDigests waits until all nodes are at the same seq and compares what they hold.
-func (s *side) compareDigests(ctx context.Context) error {
+func (tc *testCluster) compareDigests(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, digestTimeout)
 	defer cancel()
 	for {
-		seqs, digests, err := s.digests(ctx)
+		seqs, digests, err := tc.fetchDigests(ctx)
 		if err != nil {
 			return err
 		}
@@ -185,30 +185,30 @@ func (s *side) compareDigests(ctx context.Context) error {
 		case len(seqs) == 1:
 			return fmt.Errorf("DIGESTS differ at the same seq: %v", digests)
 		}
-		if rest(ctx, 50*time.Millisecond) != nil {
+		if sleep(ctx, 50*time.Millisecond) != nil {
 			return fmt.Errorf("the nodes do not reach the same seq in %s: %v", digestTimeout, seqs)
 		}
 	}
 }
 
-// digests asks all nodes at once: the region writes by itself while a webhook catches up, and one digest may take longer than the pause between
+// fetchDigests asks all nodes at once: the region writes by itself while a webhook catches up, and one digest may take longer than the pause between
 // two such writes. It returns a digest for each seq, and a node for each digest.
-func (s *side) digests(ctx context.Context) (seqs map[uint64]string, digests map[string]string, err error) {
+func (tc *testCluster) fetchDigests(ctx context.Context) (seqs map[uint64]string, digests map[string]string, err error) {
 	seqs, digests = map[uint64]string{}, map[string]string{}
 	var mu sync.Mutex
-	var asked errgroup.Group
-	for _, p := range s.places {
-		asked.Go(func() error {
-			seq, digest, err := p.node.Digest(ctx)
+	var g errgroup.Group
+	for _, tn := range tc.nodes {
+		g.Go(func() error {
+			seq, digest, err := tn.node.Digest(ctx)
 			if err != nil {
-				return fmt.Errorf("digest of %s: %w", p.node.Name, err)
+				return fmt.Errorf("digest of %s: %w", tn.node.Name, err)
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			seqs[seq], digests[digest] = digest, p.node.Name
+			seqs[seq], digests[digest] = digest, tn.node.Name
 			return nil
 		})
 	}
-	err = asked.Wait()
+	err = g.Wait()
 	return seqs, digests, err
 }

@@ -7,15 +7,15 @@ import (
 	"sync"
 )
 
-// book is what must be true of one organization.
-type book struct {
-	organization, slug, token string
-	group                     string // id of the group that all writers share
-	counters                  []*counter
-	links                     []*link
+// orgModel is what must be true of one organization.
+type orgModel struct {
+	id, slug, token string
+	group           string // id of the group that all writers share
+	counters        []*counter
+	memberships     []*membership
 
-	mu    sync.Mutex
-	lives []*life // guarded by mu
+	mu         sync.Mutex
+	lifecycles []*lifecycle // guarded by mu
 }
 
 // counter is a user whose displayName counts.
@@ -24,74 +24,74 @@ type counter struct {
 	id, userName string
 }
 
-func (*counter) shows(displayName string) func(int64) bool {
+func (*counter) matcher(displayName string) func(int64) bool {
 	return func(version int64) bool { return displayName == strconv.FormatInt(version, 10) }
 }
 
-// link is the membership of a user in the shared group: odd versions are members.
-type link struct {
+// membership is the membership of a user in the shared group: odd versions are members.
+type membership struct {
 	register
 	member string
 }
 
-func (*link) shows(member bool) func(int64) bool {
+func (*membership) matcher(member bool) func(int64) bool {
 	return func(version int64) bool { return member == (version%2 == 1) }
 }
 
-// life is a user who is created, and perhaps deleted: version 0 is nobody yet, 1 is there, 2 is gone.
-type life struct {
+// lifecycle is a user who is created, and perhaps deleted: version 0 is nobody yet, 1 is there, 2 is gone.
+type lifecycle struct {
 	register
 	userName, externalID string
 	id                   string // known once version 1 is acknowledged; guarded by the register's mutex
 }
 
-func (*life) shows(present bool) func(int64) bool {
-	return func(version int64) bool { return present == (version == 1) }
+func (*lifecycle) matcher(exists bool) func(int64) bool {
+	return func(version int64) bool { return exists == (version == 1) }
 }
 
-// born is the acknowledgement of version 1.
-func (l *life) born(id string) {
+// ackCreate is the acknowledgement of version 1.
+func (l *lifecycle) ackCreate(id string) {
 	l.mu.Lock()
 	l.id = id
 	l.mu.Unlock()
 	l.ack(1)
 }
 
-func (l *life) identity() string {
+func (l *lifecycle) userID() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.id
 }
 
-// begin makes the next life of a writer.
-func (b *book) begin(writer string) *life {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	n := len(b.lives)
-	l := &life{userName: fmt.Sprintf("%s-life-%d@chaos.example", writer, n), externalID: fmt.Sprintf("%s-%d", writer, n)}
-	b.lives = append(b.lives, l)
+// newLifecycle makes the next life of a writer.
+func (o *orgModel) newLifecycle(writer string) *lifecycle {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	n := len(o.lifecycles)
+	l := &lifecycle{userName: fmt.Sprintf("%s-life-%d@chaos.example", writer, n), externalID: fmt.Sprintf("%s-%d", writer, n)}
+	o.lifecycles = append(o.lifecycles, l)
 	return l
 }
 
-// recently is among how many of the newest lives a reader looks mostly: they change.
-const recently = 64
+// recentWindow is among how many of the newest lives a reader looks mostly: they change.
+const recentWindow = 64
 
-// someLife is a random one, nil when there is none.
-func (b *book) someLife(rng *rand.Rand) *life {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	n := len(b.lives)
+// randomLifecycle is a random one, nil when there is none.
+func (o *orgModel) randomLifecycle(rng *rand.Rand) *lifecycle {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	n := len(o.lifecycles)
 	if n == 0 {
 		return nil
 	}
 	if rng.IntN(4) > 0 {
-		return b.lives[n-1-rng.IntN(min(n, recently))]
+		return o.lifecycles[n-1-rng.IntN(min(n, recentWindow))]
 	}
-	return b.lives[rng.IntN(n)]
+	return o.lifecycles[rng.IntN(n)]
 }
 
-func (b *book) allLives() []*life {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.lives[:len(b.lives):len(b.lives)]
+func (o *orgModel) allLifecycles() []*lifecycle {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.lifecycles[:len(o.lifecycles):len(o.lifecycles)]
 }

@@ -25,14 +25,14 @@ type capture struct {
 	socket *os.File
 
 	mu    sync.Mutex
-	calls map[flow]bool // guarded by mu
+	flows map[flow]bool // guarded by mu
 }
 
 // flow goes from an address to an address with a port.
 type flow struct{ from, to string }
 
-// opening is a socket filter for IPv4, the only protocol that is routed. It leaves out the packets of TCP connections that are open already.
-var opening = []unix.SockFilter{
+// newFlowFilter is a socket filter for IPv4, the only protocol that is routed. It leaves out the packets of TCP connections that are open already.
+var newFlowFilter = []unix.SockFilter{
 	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: 9},
 	{Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.IPPROTO_TCP, Jf: 4},
 	{Code: unix.BPF_LDX | unix.BPF_B | unix.BPF_MSH},
@@ -48,13 +48,13 @@ func startCapture() (*capture, error) {
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, int(ipv4))
 	if err == nil {
 		err = errors.Join(
-			unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(opening)), Filter: &opening[0]}),
+			unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(newFlowFilter)), Filter: &newFlowFilter[0]}),
 			unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, 8<<20))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("capture packets: %w", err)
 	}
-	c := &capture{socket: os.NewFile(uintptr(fd), "packets"), calls: make(map[flow]bool)}
+	c := &capture{socket: os.NewFile(uintptr(fd), "packets"), flows: make(map[flow]bool)}
 	go c.read()
 	return c, nil
 }
@@ -70,29 +70,29 @@ func (c *capture) read() {
 		}
 		to := netip.AddrPortFrom(netip.AddrFrom4([4]byte(packet[16:])), binary.BigEndian.Uint16(payload[2:]))
 		c.mu.Lock()
-		c.calls[flow{netip.AddrFrom4([4]byte(packet[12:])).String(), to.String()}] = true
+		c.flows[flow{netip.AddrFrom4([4]byte(packet[12:])).String(), to.String()}] = true
 		c.mu.Unlock()
 	}
 }
 
-func (c *capture) seen() map[flow]bool {
+func (c *capture) capturedFlows() map[flow]bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return maps.Clone(c.calls)
+	return maps.Clone(c.flows)
 }
 
 // compareResidency compares all that the nodes of both regions have called since they started with their residency reports.
-func compareResidency(ctx context.Context, a *arena) error {
-	us, eu := a.struck.region, a.other.region
-	return errors.Join(rest(ctx, 5*time.Second), a.packets.compare(ctx, us, eu), a.packets.compare(ctx, eu, us))
+func compareResidency(ctx context.Context, h *harness) error {
+	us, eu := h.target.region, h.other.region
+	return errors.Join(sleep(ctx, 5*time.Second), h.packets.compare(ctx, us, eu), h.packets.compare(ctx, eu, us))
 }
 
 // compare wants in the report what was captured before it, and captured after it what is in the report.
 func (c *capture) compare(ctx context.Context, r, foreign *region.Region) error {
 	var report api.Residency
-	before := c.seen()
-	err := errors.Join(rest(ctx, time.Second), r.Admin(ctx, r.Nodes[0], http.MethodGet, "/residency", nil, &report), rest(ctx, time.Second))
-	after, kinds := c.seen(), make(map[string]int)
+	before := c.capturedFlows()
+	err := errors.Join(sleep(ctx, time.Second), r.Admin(ctx, r.Nodes[0], http.MethodGet, "/residency", nil, &report), sleep(ctx, time.Second))
+	after, kinds := c.capturedFlows(), make(map[string]int)
 	for _, node := range report.Nodes {
 		from := r.Hosts[slices.IndexFunc(r.Nodes, func(n *region.Node) bool { return n.Name == node.Node })]
 		for _, called := range node.Called {

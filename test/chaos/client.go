@@ -15,14 +15,14 @@ import (
 type outcome string
 
 const (
-	answered  outcome = "answered"  // any status but 503
-	refused   outcome = "refused"   // 503; a write may nevertheless be applied, when its answer was what took too long
-	lost      outcome = "lost"      // sent, perhaps, and never answered
-	unreached outcome = "unreached" // never sent
+	outcomeResponded   outcome = "answered"  // any status but 503
+	outcomeUnavailable outcome = "refused"   // 503; a write may nevertheless be applied, when its answer was what took too long
+	outcomeLost        outcome = "lost"      // sent, perhaps, and never answered
+	outcomeUnreachable outcome = "unreached" // never sent
 )
 
-// answer is the end of one request.
-type answer struct {
+// response is the end of one request.
+type response struct {
 	outcome    outcome
 	status     int
 	retryAfter time.Duration // of a 503; negative when it does not say
@@ -30,8 +30,8 @@ type answer struct {
 	err        error // of lost and unreached
 }
 
-// patience is how long a client waits: more than the bounded wait of the product, so that its answer is what ends a request.
-const patience = 9 * time.Second
+// requestTimeout is how long a client waits: more than the bounded wait of the product, so that its answer is what ends a request.
+const requestTimeout = 9 * time.Second
 
 // client is one client's kept connections, one per node. It repeats nothing by itself, as most HTTP libraries would.
 type client struct {
@@ -40,16 +40,16 @@ type client struct {
 }
 
 type conn struct {
-	place *place
-	net   net.Conn
-	in    *bufio.Reader
-	born  time.Time
+	target   *testNode
+	net      net.Conn
+	in       *bufio.Reader
+	dialedAt time.Time
 }
 
-func newClient(places []*place, token string) *client {
+func newClient(nodes []*testNode, token string) *client {
 	c := &client{token: token}
-	for _, p := range places {
-		c.conns = append(c.conns, conn{place: p})
+	for _, tn := range nodes {
+		c.conns = append(c.conns, conn{target: tn})
 	}
 	return c
 }
@@ -61,30 +61,30 @@ func (c *client) close() {
 }
 
 // do sends one request to a node.
-func (c *client) do(node int, method, path string, body []byte) answer {
+func (c *client) do(node int, method, path string, body []byte) response {
 	conn := &c.conns[node]
-	if conn.net != nil && conn.place.restarted(conn.born) {
+	if conn.net != nil && conn.target.restartedSince(conn.dialedAt) {
 		conn.close()
 	}
 	if conn.net == nil {
 		if err := conn.dial(); err != nil {
-			return answer{outcome: unreached, err: err}
+			return response{outcome: outcomeUnreachable, err: err}
 		}
 	}
-	a, err := conn.exchange(conn.request(method, path, c.token, body), method)
+	resp, err := conn.roundTrip(conn.formatRequest(method, path, c.token, body), method)
 	if err != nil {
 		conn.close()
-		return answer{outcome: lost, err: err}
+		return response{outcome: outcomeLost, err: err}
 	}
-	return a
+	return resp
 }
 
 func (c *conn) dial() error {
-	dialled, err := net.DialTimeout("tcp", c.place.address, 3*time.Second)
+	netConn, err := net.DialTimeout("tcp", c.target.address, 3*time.Second)
 	if err != nil {
 		return err
 	}
-	c.net, c.in, c.born = dialled, bufio.NewReaderSize(dialled, 16<<10), time.Now()
+	c.net, c.in, c.dialedAt = netConn, bufio.NewReaderSize(netConn, 16<<10), time.Now()
 	return nil
 }
 
@@ -95,9 +95,9 @@ func (c *conn) close() {
 	}
 }
 
-func (c *conn) request(method, path, token string, body []byte) []byte {
+func (c *conn) formatRequest(method, path, token string, body []byte) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n", method, path, c.place.address, token)
+	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n", method, path, c.target.address, token)
 	if body != nil {
 		fmt.Fprintf(&b, "Content-Type: application/scim+json\r\nContent-Length: %d\r\n", len(body))
 	}
@@ -106,30 +106,30 @@ func (c *conn) request(method, path, token string, body []byte) []byte {
 	return b.Bytes()
 }
 
-func (c *conn) exchange(request []byte, method string) (answer, error) {
-	if err := c.net.SetDeadline(time.Now().Add(patience)); err != nil {
-		return answer{}, err
+func (c *conn) roundTrip(request []byte, method string) (response, error) {
+	if err := c.net.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
+		return response{}, err
 	}
 	if _, err := c.net.Write(request); err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	response, err := http.ReadResponse(c.in, &http.Request{Method: method})
+	httpResp, err := http.ReadResponse(c.in, &http.Request{Method: method})
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	body, err := io.ReadAll(response.Body)
+	body, err := io.ReadAll(httpResp.Body)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	if response.Close {
+	if httpResp.Close {
 		c.close()
 	}
-	a := answer{outcome: answered, status: response.StatusCode, body: body, retryAfter: -1}
-	if a.status == http.StatusServiceUnavailable {
-		a.outcome = refused
-		if seconds, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil {
-			a.retryAfter = time.Duration(seconds) * time.Second
+	resp := response{outcome: outcomeResponded, status: httpResp.StatusCode, body: body, retryAfter: -1}
+	if resp.status == http.StatusServiceUnavailable {
+		resp.outcome = outcomeUnavailable
+		if seconds, err := strconv.Atoi(httpResp.Header.Get("Retry-After")); err == nil {
+			resp.retryAfter = time.Duration(seconds) * time.Second
 		}
 	}
-	return a, nil
+	return resp, nil
 }

@@ -17,34 +17,34 @@ import (
 // diskDir is the part of a node's directory that becomes a disk of its own.
 const diskDir = "disk"
 
-// spareRoom is how much larger than its content a small disk is made.
-const spareRoom = 512 << 20
+// diskHeadroom is how much larger than its content a small disk is made.
+const diskHeadroom = 512 << 20
 
-func diskOf(p *place) string { return filepath.Join(p.node.Dir(), diskDir) }
+func diskPath(tn *testNode) string { return filepath.Join(tn.node.Dir(), diskDir) }
 
 // rehouse moves the data of every node onto a small memory disk of its own, one node after the other.
-func moveAllToMemory(ctx context.Context, a *arena) error {
-	for _, p := range a.struck.places {
-		inMemory, err := isMemory(diskOf(p))
+func moveAllToMemory(ctx context.Context, h *harness) error {
+	for _, tn := range h.target.nodes {
+		inMemory, err := isTmpfs(diskPath(tn))
 		if err != nil {
 			return err
 		}
 		if inMemory {
 			continue
 		}
-		t := &trial{side: a.struck}
-		if err := errors.Join(t.stop(p), moveToMemory(diskOf(p)), p.start()); err != nil {
+		t := &trial{cluster: h.target}
+		if err := errors.Join(t.stop(tn), moveToMemory(diskPath(tn)), tn.start()); err != nil {
 			return err
 		}
-		if err := a.struck.settle(ctx); err != nil {
+		if err := h.target.awaitHealthy(ctx); err != nil {
 			return err
 		}
-		p.pardon()
+		tn.endFault()
 	}
 	return nil
 }
 
-func isMemory(dir string) (bool, error) {
+func isTmpfs(dir string) (bool, error) {
 	const tmpfsMagic = 0x01021994
 	var stat syscall.Statfs_t
 	if err := syscall.Statfs(dir, &stat); err != nil {
@@ -55,7 +55,7 @@ func isMemory(dir string) (bool, error) {
 
 // moveToMemory mounts a memory disk where the directory was, with its content.
 func moveToMemory(dir string) error {
-	size, err := bytesIn(dir)
+	size, err := dirSize(dir)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func moveToMemory(dir string) error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
-	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%d,mode=700", size+spareRoom)); err != nil {
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%d,mode=700", size+diskHeadroom)); err != nil {
 		return fmt.Errorf("mount a small disk: %w", err)
 	}
 	if err := os.CopyFS(dir, os.DirFS(old)); err != nil {
@@ -76,20 +76,20 @@ func moveToMemory(dir string) error {
 }
 
 // unmount takes the memory disks away, so that the run's directory can be removed.
-func unmount(places []*place) error {
-	for _, p := range places {
-		inMemory, err := isMemory(diskOf(p))
+func unmount(nodes []*testNode) error {
+	for _, tn := range nodes {
+		inMemory, err := isTmpfs(diskPath(tn))
 		if err == nil && inMemory {
-			err = syscall.Unmount(diskOf(p), 0)
+			err = syscall.Unmount(diskPath(tn), 0)
 		}
 		if err != nil {
-			return fmt.Errorf("unmount %s: %w", diskOf(p), err)
+			return fmt.Errorf("unmount %s: %w", diskPath(tn), err)
 		}
 	}
 	return nil
 }
 
-func bytesIn(dir string) (total int64, err error) {
+func dirSize(dir string) (total int64, err error) {
 	err = filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -106,11 +106,11 @@ func bytesIn(dir string) (total int64, err error) {
 // failDisk makes the leader's disk say that changes were not written, and most of them are. The node has to end before anybody
 // hears of it.
 func failDisk(ctx context.Context, t *trial) error {
-	leader, err := t.side.leader(ctx)
+	leader, err := t.cluster.leader(ctx)
 	if err != nil {
 		return err
 	}
-	t.strike(leader, vanishes)
+	t.beginFault(leader, faultCrash)
 	if err := leader.node.FailDisk(); err != nil {
 		return err
 	}
@@ -121,8 +121,8 @@ func failDisk(ctx context.Context, t *trial) error {
 	if failed, ok := errors.AsType[*exec.ExitError](exit); !ok || failed.ExitCode() != cluster.ExitStalled {
 		return fmt.Errorf("%s, whose disk fails, ended with %v, not with status %d", leader.node.Name, exit, cluster.ExitStalled)
 	}
-	err = errors.Join(t.succeeded(ctx, leader), rest(ctx, time.Second))
-	t.observed()
+	err = errors.Join(t.awaitNewLeader(ctx, leader), sleep(ctx, time.Second))
+	t.stopMeasuring()
 	return err
 }
 
@@ -130,35 +130,35 @@ func failDisk(ctx context.Context, t *trial) error {
 // the region goes on.
 func fillDisk(percent int64) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
-		leader, err := t.side.leader(ctx)
+		leader, err := t.cluster.leader(ctx)
 		if err != nil {
 			return err
 		}
-		ballast := filepath.Join(diskOf(leader), "ballast")
-		t.strike(leader, vanishes)
-		if err := fill(ballast, percent); err != nil {
+		ballast := filepath.Join(diskPath(leader), "ballast")
+		t.beginFault(leader, faultCrash)
+		if err := writeBallast(ballast, percent); err != nil {
 			return err
 		}
-		err = errors.Join(rest(ctx, partition), os.Remove(ballast))
+		err = errors.Join(sleep(ctx, partitionDuration), os.Remove(ballast))
 		if err != nil || leader.node.PID() == 0 {
 			return err
 		}
-		return t.recover(ctx, leader)
+		return t.killIfStuck(ctx, leader)
 	}
 }
 
-// recover ends a node that does not become whole by itself, to be started again.
-func (t *trial) recover(ctx context.Context, p *place) error {
-	soon, cancel := context.WithTimeout(ctx, 10*time.Second)
+// killIfStuck ends a node that does not become whole by itself, to be started again.
+func (t *trial) killIfStuck(ctx context.Context, tn *testNode) error {
+	waitCtx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	if t.side.settle(soon) == nil || p.node.PID() == 0 {
+	if t.cluster.awaitHealthy(waitCtx) == nil || tn.node.PID() == 0 {
 		return nil
 	}
-	return p.node.Kill()
+	return tn.node.Kill()
 }
 
-// fill writes a file until that much of its disk is used.
-func fill(path string, percent int64) error {
+// writeBallast writes a file until that much of its disk is used.
+func writeBallast(path string, percent int64) error {
 	file, err := os.Create(path)
 	if err != nil {
 		return err

@@ -15,24 +15,24 @@ import (
 )
 
 // userEvent is an event about somebody whose name counts the changes.
-func userEvent(id, what, user, name string) api.Event {
-	return api.Event{ID: id, Type: "user." + what, Organization: "o", User: &api.EventUser{ID: user, DisplayName: name}}
+func userEvent(id, action, user, name string) api.Event {
+	return api.Event{ID: id, Type: "user." + action, Organization: "o", User: &api.EventUser{ID: user, DisplayName: name}}
 }
 
-func TestMirror_noticesWhatIsBroken(t *testing.T) {
+func TestMirror_detectsViolations(t *testing.T) {
 	ada, second := userEvent("5.0.0", "created", "ada", "0"), userEvent("6.0.0", "updated", "ada", "1")
-	there := userFact("1", "", "")
+	updatedFact := userFact("1", "", "")
 	deleted := func(organization string, after time.Duration) api.Event {
 		return api.Event{ID: "9.0.0", Type: "organization.deleted", Organization: organization, Time: time.Now().Add(after)}
 	}
 	for name, tc := range map[string]struct {
 		events   []api.Event
 		next     string      // "": the last one
-		lost     []api.Event // came before a crash
+		unsaved  []api.Event // came before a crash
 		snapshot facts       // as of 6.0
 		want     string      // part of the fault; "": none
 	}{
-		"nothing":              {events: []api.Event{ada, second}, lost: []api.Event{ada}, snapshot: facts{"user ada": there}},
+		"nothing":              {events: []api.Event{ada, second}, unsaved: []api.Event{ada}, snapshot: facts{"user ada": updatedFact}},
 		"one is left out":      {events: []api.Event{ada, userEvent("7.0.0", "updated", "ada", "2")}, want: "cannot follow"},
 		"the first is missing": {events: []api.Event{second}, want: "cannot follow"},
 		"twice":                {events: []api.Event{ada, ada}, want: "ORDER"},
@@ -40,111 +40,111 @@ func TestMirror_noticesWhatIsBroken(t *testing.T) {
 		"out of order":         {events: []api.Event{ada, userEvent("4.0.0", "created", "alan", "0")}, want: "ORDER"},
 		"next leads back":      {events: []api.Event{ada, second}, next: "5.0.0", want: "ORDER"},
 		"another after a crash": {
-			events: []api.Event{ada}, lost: []api.Event{userEvent("4.0.0", "created", "alan", "0")}, want: "when it was asked again",
+			events: []api.Event{ada}, unsaved: []api.Event{userEvent("4.0.0", "created", "alan", "0")}, want: "when it was asked again",
 		},
 		"an organization is deleted before its events are read": {events: []api.Event{deleted("o", 0)}},
-		"it is deleted before its events are read again":        {events: []api.Event{deleted("o", 0)}, lost: []api.Event{ada}},
-		"it is deleted after a snapshot":                        {events: []api.Event{deleted("o", 0)}, snapshot: facts{"user ada": there}},
-		"another is deleted":                                    {events: []api.Event{deleted("p", 0)}, lost: []api.Event{ada}, want: "when it was asked again"},
-		"it is deleted only later":                              {events: []api.Event{deleted("o", time.Hour)}, lost: []api.Event{ada}, want: "when it was asked again"},
+		"it is deleted before its events are read again":        {events: []api.Event{deleted("o", 0)}, unsaved: []api.Event{ada}},
+		"it is deleted after a snapshot":                        {events: []api.Event{deleted("o", 0)}, snapshot: facts{"user ada": updatedFact}},
+		"another is deleted":                                    {events: []api.Event{deleted("p", 0)}, unsaved: []api.Event{ada}, want: "when it was asked again"},
+		"it is deleted only later":                              {events: []api.Event{deleted("o", time.Hour)}, unsaved: []api.Event{ada}, want: "when it was asked again"},
 		"the snapshot has another name":                         {events: []api.Event{ada, second}, snapshot: facts{"user ada": userFact("0", "", "")}, want: "the snapshot of 6.0.0 has"},
-		"the snapshot has more":                                 {events: []api.Event{ada, second}, snapshot: facts{"user ada": there, "user alan": ""}, want: `has "user alan"`},
+		"the snapshot has more":                                 {events: []api.Event{ada, second}, snapshot: facts{"user ada": updatedFact, "user alan": ""}, want: `has "user alan"`},
 		"the snapshot has less":                                 {events: []api.Event{ada, second}, snapshot: facts{}, want: `has no "user ada"`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			score, err := newScore(filepath.Join(t.TempDir(), "history"))
+			rec, err := newRecorder(filepath.Join(t.TempDir(), "history"))
 			if err != nil {
 				t.Fatal(err)
 			}
-			m := newMirror(&side{region: &region.Region{}, score: score}, 1, nil)
-			m.lost = tc.lost
+			m := newMirror(&testCluster{region: &region.Region{}, recorder: rec}, 1, nil)
+			m.unsaved = tc.unsaved
 			if tc.snapshot != nil {
-				m.ahead = &mirrored{regionFacts: regionFacts{"o": tc.snapshot}}
-				m.ahead.place = directory.EventPosition{Seq: 6}
+				m.pending = &feedSnapshot{regionFacts: regionFacts{"o": tc.snapshot}}
+				m.pending.position = directory.EventPosition{Seq: 6}
 			}
 			page := api.Events{Events: tc.events, Next: cmp.Or(tc.next, tc.events[len(tc.events)-1].ID)}
-			m.take(&page)
-			m.reportDoubts()
-			found := score.turn()
-			if (found.faults > 0) != (tc.want != "") || !strings.Contains(strings.Join(found.examples, "\n"), tc.want) {
+			m.applyPage(&page)
+			m.reportDiscrepancies()
+			found := rec.takeStats()
+			if (found.violations > 0) != (tc.want != "") || !strings.Contains(strings.Join(found.examples, "\n"), tc.want) {
 				t.Errorf("faults: %q, want %q", found.examples, tc.want)
 			}
 		})
 	}
 }
 
-func TestDeliveries_noticesWhatIsBroken(t *testing.T) {
+func TestDeliveryChecker_detectsViolations(t *testing.T) {
 	feed := []api.Event{userEvent("1.0.0", "created", "old", ""), userEvent("5.0.0", "created", "ada", ""), userEvent("6.0.0", "created", "alan", ""), userEvent("7.0.0", "deleted", "ada", "")}
 	for name, tc := range map[string]struct {
-		came string // ids; ! marks another text, ? that a snapshot is needed
-		due  int    // what is left
-		want string // part of the fault; "": none
+		delivered string // ids; ! marks another text, ? that a snapshot is needed
+		pending   int    // what is left
+		want      string // part of the fault; "": none
 	}{
-		"in order":                     {came: "5.0.0 6.0.0 7.0.0"},
-		"repeats":                      {came: "5.0.0 6.0.0 5.0.0 6.0.0 7.0.0 7.0.0"},
-		"a deletion passes":            {came: "4.0.0~7.0.0 5.0.0 6.0.0 7.0.0"},
-		"a deletion passes only":       {came: "4.0.0~7.0.0 5.0.0 6.0.0", due: 1},
-		"a deletion passes as itself":  {came: "7.0.0", want: "7.0.0 passed 2 others"},
-		"a creation passes by its id":  {came: "4.0.0~6.0.0", due: 3, want: "4.0.0~6.0.0 passed others"},
-		"one does not come":            {came: "5.0.0", due: 2},
-		"a creation passes":            {came: "6.0.0 7.0.0", want: "6.0.0 passed 1 others, the first is 5.0.0"},
-		"one that is not in the feed":  {came: "5.0.0 5.1.0", due: 2, want: "the feed has no event 5.1.0"},
-		"one from before":              {came: "1.0.0", due: 3, want: "the feed has no event 1.0.0"},
-		"a snapshot for nothing":       {came: "5.0.0?", due: 2, want: "a snapshot is needed already"},
-		"a repeat that says otherwise": {came: "5.0.0 5.0.0!", due: 2, want: "the feed has another event 5.0.0"},
+		"in order":                     {delivered: "5.0.0 6.0.0 7.0.0"},
+		"repeats":                      {delivered: "5.0.0 6.0.0 5.0.0 6.0.0 7.0.0 7.0.0"},
+		"a deletion passes":            {delivered: "4.0.0~7.0.0 5.0.0 6.0.0 7.0.0"},
+		"a deletion passes only":       {delivered: "4.0.0~7.0.0 5.0.0 6.0.0", pending: 1},
+		"a deletion passes as itself":  {delivered: "7.0.0", want: "7.0.0 passed 2 others"},
+		"a creation passes by its id":  {delivered: "4.0.0~6.0.0", pending: 3, want: "4.0.0~6.0.0 passed others"},
+		"one does not come":            {delivered: "5.0.0", pending: 2},
+		"a creation passes":            {delivered: "6.0.0 7.0.0", want: "6.0.0 passed 1 others, the first is 5.0.0"},
+		"one that is not in the feed":  {delivered: "5.0.0 5.1.0", pending: 2, want: "the feed has no event 5.1.0"},
+		"one from before":              {delivered: "1.0.0", pending: 3, want: "the feed has no event 1.0.0"},
+		"a snapshot for nothing":       {delivered: "5.0.0?", pending: 2, want: "a snapshot is needed already"},
+		"a repeat that says otherwise": {delivered: "5.0.0 5.0.0!", pending: 2, want: "the feed has another event 5.0.0"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := deliveries{organization: "o", feed: make(map[string]sent)}
-			d.began.Seq = 4
-			texts := make(map[string]string)
+			checker := deliveryChecker{organization: "o", feed: make(map[string]expectedEvent)}
+			checker.start.Seq = 4
+			bodies := make(map[string]string)
 			for i := range feed {
-				d.tell(&feed[i])
+				checker.expect(&feed[i])
 				text, _ := json.Marshal(feed[i])
-				texts[feed[i].ID] = string(text)
+				bodies[feed[i].ID] = string(text)
 			}
-			var faults []string
-			for came := range strings.FieldsSeq(tc.came) {
-				id, other := strings.CutSuffix(came, "!")
-				text := texts[id]
-				if _, event, passed := strings.Cut(id, "~"); passed {
-					text = strings.Replace(texts[event], event, id, 1)
+			var errs []string
+			for entry := range strings.FieldsSeq(tc.delivered) {
+				id, modified := strings.CutSuffix(entry, "!")
+				text := bodies[id]
+				if _, event, early := strings.Cut(id, "~"); early {
+					text = strings.Replace(bodies[event], event, id, 1)
 				}
-				if other {
+				if modified {
 					text += " "
 				}
-				if place, needs := strings.CutSuffix(came, "?"); needs {
-					id, text = place, `{"type":"snapshot.needed"}`
+				if position, needsSnapshot := strings.CutSuffix(entry, "?"); needsSnapshot {
+					id, text = position, `{"type":"snapshot.needed"}`
 				}
-				if err := d.take(letter{id, text, time.Now()}); err != nil {
-					faults = append(faults, err.Error())
+				if err := checker.check(delivery{id, text, time.Now()}); err != nil {
+					errs = append(errs, err.Error())
 				}
 			}
-			if len(d.due) != tc.due || (len(faults) > 0) != (tc.want != "") || !strings.Contains(fmt.Sprint(faults), tc.want) {
-				t.Errorf("%d are due, faults %q; want %d and %q", len(d.due), faults, tc.due, tc.want)
+			if len(checker.pending) != tc.pending || (len(errs) > 0) != (tc.want != "") || !strings.Contains(fmt.Sprint(errs), tc.want) {
+				t.Errorf("%d are due, faults %q; want %d and %q", len(checker.pending), errs, tc.pending, tc.want)
 			}
 		})
 	}
 }
 
-func TestDeliveries_snapshotIsJustifiedOnlyByAFullFeed(t *testing.T) {
+func TestDeliveryChecker_allowsSnapshotOnlyIfFeedIsFull(t *testing.T) {
 	now := time.Now()
 	for name, tc := range map[string]struct {
 		written time.Time // of the events after the position of snapshot.needed
-		fault   bool
+		wantErr bool
 	}{
 		"the feed was full":       {written: now.Add(-time.Second)},
-		"it filled up only later": {written: now.Add(time.Second), fault: true},
+		"it filled up only later": {written: now.Add(time.Second), wantErr: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := deliveries{organization: "o", feed: make(map[string]sent)}
-			for seq := range minKept + 1 {
+			checker := deliveryChecker{organization: "o", feed: make(map[string]expectedEvent)}
+			for seq := range minRetainedEvents + 1 {
 				event := userEvent(fmt.Sprint(seq+1, ".0.0"), "created", "ada", "")
 				event.Time = tc.written
-				d.tell(&event)
+				checker.expect(&event)
 			}
-			err := d.take(letter{"1.0.0", `{"type":"snapshot.needed"}`, now})
-			if (err != nil) != tc.fault || len(d.due) != minKept {
-				t.Errorf("error %v, %d events are due", err, len(d.due))
+			err := checker.check(delivery{"1.0.0", `{"type":"snapshot.needed"}`, now})
+			if (err != nil) != tc.wantErr || len(checker.pending) != minRetainedEvents {
+				t.Errorf("error %v, %d events are due", err, len(checker.pending))
 			}
 		})
 	}

@@ -32,10 +32,10 @@ type settings struct {
 }
 
 func main() {
-	s, err := parse()
+	s, err := parseFlags()
 	if err == nil {
-		if !s.upgrade && os.Getenv(insideVariable) == "" {
-			os.Exit(runInside())
+		if !s.upgrade && os.Getenv(inNamespaceEnv) == "" {
+			os.Exit(runInNamespaces())
 		}
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		defer stop()
@@ -47,7 +47,7 @@ func main() {
 	}
 }
 
-func parse() (settings, error) {
+func parseFlags() (settings, error) {
 	var s settings
 	var only string
 	flag.StringVar(&s.binary, "binary", "bin/domicile", "the domicile binary")
@@ -93,21 +93,21 @@ func run(ctx context.Context, s settings) (err error) {
 	if s.upgrade {
 		return upgradeAll(ctx, s)
 	}
-	return chaos(ctx, s)
+	return runChaos(ctx, s)
 }
 
-// chaos is the whole run inside its namespaces. Any broken promise is an error.
-func chaos(ctx context.Context, s settings) error {
+// runChaos is the whole run inside its namespaces. Any broken promise is an error.
+func runChaos(ctx context.Context, s settings) error {
 	began := time.Now()
 	fmt.Printf("seed %d, files in %s, %d processors, load %s\n", s.seed, s.dir, runtime.NumCPU(), loadAverage())
-	a, err := openArena(ctx, s)
+	h, err := startHarness(ctx, s)
 	if err != nil {
 		return err
 	}
-	rows := a.strikeAll(ctx)
-	rows = append(rows, a.followers(ctx)...)
-	rows = append(rows, a.bystander(ctx))
-	if err := a.close(); err != nil {
+	rows := h.runNemeses(ctx)
+	rows = append(rows, h.auditConsumers(ctx)...)
+	rows = append(rows, h.auditOtherRegion(ctx))
+	if err := h.close(); err != nil {
 		return err
 	}
 	failed := printReport(os.Stdout, rows, time.Since(began))

@@ -22,156 +22,156 @@ import (
 
 // mirror is an application that keeps a copy of the region by following its change feed, each time at another node.
 type mirror struct {
-	side   *side
-	rng    *rand.Rand
-	client *client
-	told   func(*api.Event) // is given each event once; nil: nobody is
+	cluster *testCluster
+	rng     *rand.Rand
+	client  *client
+	onEvent func(*api.Event) // is given each event once; nil: nobody is
 
-	has    regionFacts
-	cursor string      // saved with the copy
-	lost   []api.Event // of the page that it had read when it crashed
-	ahead  *mirrored   // a snapshot that was read, until the copy has come as far
-	doubts []doubt
-	lags   []time.Duration
+	state         regionFacts
+	cursor        string        // saved with the copy
+	unsaved       []api.Event   // of the page that it had read when it crashed
+	pending       *feedSnapshot // a snapshot that was read, until the copy has come as far
+	discrepancies []discrepancy
+	lags          []time.Duration
 }
 
-// doubt is a discrepancy that is a fault unless an organization had been deleted or moved by then. That event replaces the events of the
+// discrepancy is a discrepancy that is a fault unless an organization had been deleted or moved by then. That event replaces the events of the
 // organization that were not read yet, and it comes later in the feed.
-type doubt struct {
+type discrepancy struct {
 	organization string // "": any
 	at           time.Time
 	text         string
 }
 
-// mirrored is a region as of a place in its feed.
-type mirrored struct {
+// feedSnapshot is a region as of a place in its feed.
+type feedSnapshot struct {
 	regionFacts
-	place directory.EventPosition
+	position directory.EventPosition
 }
 
-func newMirror(s *side, seed uint64, told func(*api.Event)) *mirror {
+func newMirror(tc *testCluster, seed uint64, onEvent func(*api.Event)) *mirror {
 	return &mirror{
-		side: s, rng: random(seed, "mirror-"+s.region.ID, 0), client: newClient(s.places, s.region.Operator), told: told, has: regionFacts{},
+		cluster: tc, rng: newRand(seed, "mirror-"+tc.region.ID, 0), client: newClient(tc.nodes, tc.region.Operator), onEvent: onEvent, state: regionFacts{},
 	}
 }
 
 func (m *mirror) run(ctx context.Context) {
 	defer m.client.close()
 	for ctx.Err() == nil {
-		m.side.gate.RLock()
+		m.cluster.gate.RLock()
 		pause := m.step(ctx)
-		m.side.gate.RUnlock()
-		_ = rest(ctx, pause)
+		m.cluster.gate.RUnlock()
+		_ = sleep(ctx, pause)
 	}
 }
 
 // step reads a page, and now and then crashes before it has saved it, hangs, or reads a snapshot.
 func (m *mirror) step(ctx context.Context) (pause time.Duration) {
-	page, ok := m.page(1)
+	page, ok := m.readPage(1)
 	if !ok {
 		return 50 * time.Millisecond
 	}
-	switch dice := m.rng.IntN(400); {
-	case dice < 20:
-		m.lost = page.Events
+	switch roll := m.rng.IntN(400); {
+	case roll < 20:
+		m.unsaved = page.Events
 		return 0
-	case dice < 22:
+	case roll < 22:
 		pause = time.Duration(m.rng.IntN(3000)) * time.Millisecond
-	case dice < 24 && m.ahead == nil:
-		m.snapshot()
+	case roll < 24 && m.pending == nil:
+		m.readSnapshot()
 	}
-	m.take(&page)
+	m.applyPage(&page)
 	return max(pause, 20*time.Millisecond)
 }
 
 // get reads from a node that a balancer chooses.
-func (m *mirror) get(kind, path string) (answer, bool) {
-	node := m.side.route(m.rng.IntN(len(m.side.places)), 0)
+func (m *mirror) get(kind, path string) (response, bool) {
+	node := m.cluster.route(m.rng.IntN(len(m.cluster.nodes)), 0)
 	began := time.Now()
-	a := m.client.do(node, http.MethodGet, "/api/v1/events"+path, nil)
-	m.side.score.record(op{
-		client: "mirror", kind: kind, key: m.cursor, place: m.side.places[node], began: began, ended: time.Now(), answer: a, good: a.status == http.StatusOK,
+	resp := m.client.do(node, http.MethodGet, "/api/v1/events"+path, nil)
+	m.cluster.recorder.record(op{
+		client: "mirror", kind: kind, key: m.cursor, target: m.cluster.nodes[node], began: began, ended: time.Now(), response: resp, expected: resp.status == http.StatusOK,
 	})
-	return a, a.outcome == answered && a.status == http.StatusOK
+	return resp, resp.outcome == outcomeResponded && resp.status == http.StatusOK
 }
 
-// page reads what comes after the cursor.
-func (m *mirror) page(wait int) (page api.Events, ok bool) {
-	a, ok := m.get("events", "?"+url.Values{"after": {m.cursor}, "page_size": {"1000"}, "wait": {strconv.Itoa(wait)}}.Encode())
+// readPage reads what comes after the cursor.
+func (m *mirror) readPage(wait int) (page api.Events, ok bool) {
+	resp, ok := m.get("events", "?"+url.Values{"after": {m.cursor}, "page_size": {"1000"}, "wait": {strconv.Itoa(wait)}}.Encode())
 	if !ok {
 		return page, false
 	}
-	if err := json.Unmarshal(a.body, &page); err != nil {
-		m.fault("unreadable events: %v", err)
+	if err := json.Unmarshal(resp.body, &page); err != nil {
+		m.violationf("unreadable events: %v", err)
 		return page, false
 	}
 	return page, true
 }
 
-// snapshot reads the region as it is. The copy has to be the same once it has come to that place.
-func (m *mirror) snapshot() {
-	a, ok := m.get("snapshot", "/snapshot")
+// readSnapshot reads the region as it is. The copy has to be the same once it has come to that place.
+func (m *mirror) readSnapshot() {
+	resp, ok := m.get("snapshot", "/snapshot")
 	if !ok {
 		return
 	}
-	found := &mirrored{regionFacts: regionFacts{}}
-	lines := json.NewDecoder(bytes.NewReader(a.body))
+	snapshot := &feedSnapshot{regionFacts: regionFacts{}}
+	decoder := json.NewDecoder(bytes.NewReader(resp.body))
 	for {
 		var event api.Event
-		err := lines.Decode(&event)
+		err := decoder.Decode(&event)
 		if err == nil && event.Type == "snapshot.end" {
-			found.place, err = events.ParseCursor(event.ID)
-			m.ahead = found
+			snapshot.position, err = events.ParseCursor(event.ID)
+			m.pending = snapshot
 		}
-		if err == nil && m.ahead == nil {
-			err = found.apply(&event)
+		if err == nil && m.pending == nil {
+			err = snapshot.apply(&event)
 		}
 		switch {
 		case err != nil:
-			m.fault("a snapshot: %v", err)
+			m.violationf("a snapshot: %v", err)
 			return
-		case m.ahead != nil:
+		case m.pending != nil:
 			return
 		}
 	}
 }
 
-// take applies a page to the copy, and saves it with its cursor.
-func (m *mirror) take(page *api.Events) {
-	m.compareLost(page.Events)
-	m.compareAhead()
+// applyPage applies a page to the copy, and saves it with its cursor.
+func (m *mirror) applyPage(page *api.Events) {
+	m.checkUnsaved(page.Events)
+	m.checkPending()
 	for i := range page.Events {
 		event := &page.Events[i]
 		m.advance(event.ID)
-		if err := m.has.apply(event); err != nil {
-			m.fault("%v", err)
+		if err := m.state.apply(event); err != nil {
+			m.violationf("%v", err)
 		}
 		if endsOrganization(event) {
-			m.doubts = slices.DeleteFunc(m.doubts, func(d doubt) bool {
+			m.discrepancies = slices.DeleteFunc(m.discrepancies, func(d discrepancy) bool {
 				return cmp.Or(d.organization, event.Organization) == event.Organization && !event.Time.After(d.at)
 			})
 		}
-		m.compareAhead()
+		m.checkPending()
 		m.lags = append(m.lags, time.Since(event.Time))
-		if m.told != nil {
-			m.told(event)
+		if m.onEvent != nil {
+			m.onEvent(event)
 		}
 	}
 	if page.Next != m.cursor {
-		m.fault("ORDER: after %s the feed goes on at %s", m.cursor, page.Next)
+		m.violationf("ORDER: after %s the feed goes on at %s", m.cursor, page.Next)
 	}
 }
 
-// compareLost checks that a page that was requested again begins with the same events.
-func (m *mirror) compareLost(again []api.Event) {
-	for _, event := range m.lost {
-		if len(again) > 0 && again[0].ID == event.ID {
-			again = again[1:]
+// checkUnsaved checks that a page that was requested again begins with the same events.
+func (m *mirror) checkUnsaved(reread []api.Event) {
+	for _, event := range m.unsaved {
+		if len(reread) > 0 && reread[0].ID == event.ID {
+			reread = reread[1:]
 		} else {
-			m.doubt(event.Organization, "after %s came %s, but not when it was asked again", m.cursor, event.ID)
+			m.addDiscrepancy(event.Organization, "after %s came %s, but not when it was asked again", m.cursor, event.ID)
 		}
 	}
-	m.lost = nil
+	m.unsaved = nil
 }
 
 // advance goes to the place of the next event.
@@ -179,70 +179,72 @@ func (m *mirror) advance(next string) {
 	from, err := events.ParseCursor(m.cursor)
 	to, err2 := events.ParseCursor(next)
 	if err := errors.Join(err, err2); err != nil {
-		m.fault("%v", err)
+		m.violationf("%v", err)
 	}
 	if !from.Before(to) {
-		m.fault("ORDER: after %s came %s", m.cursor, next)
+		m.violationf("ORDER: after %s came %s", m.cursor, next)
 	}
-	if m.ahead != nil && m.ahead.place.Before(to) {
-		m.doubt("", "a snapshot leads to %s, where no event is", events.Cursor(m.ahead.place))
-		m.ahead = nil
+	if m.pending != nil && m.pending.position.Before(to) {
+		m.addDiscrepancy("", "a snapshot leads to %s, where no event is", events.Cursor(m.pending.position))
+		m.pending = nil
 	}
 	m.cursor = next
 }
 
-// compareAhead compares the copy with the snapshot once it has come to its place, and goes on with the snapshot.
-func (m *mirror) compareAhead() {
-	if m.ahead == nil || events.Cursor(m.ahead.place) != m.cursor {
+// checkPending compares the copy with the snapshot once it has come to its place, and goes on with the snapshot.
+func (m *mirror) checkPending() {
+	if m.pending == nil || events.Cursor(m.pending.position) != m.cursor {
 		return
 	}
-	for id, want := range m.ahead.regionFacts {
-		for _, difference := range m.has[id].differences(want) {
-			m.doubt(id, "the snapshot of %s %s", m.cursor, difference)
+	for id, want := range m.pending.regionFacts {
+		for _, difference := range m.state[id].differences(want) {
+			m.addDiscrepancy(id, "the snapshot of %s %s", m.cursor, difference)
 		}
 	}
-	m.has, m.ahead = m.ahead.regionFacts, nil
+	m.state, m.pending = m.pending.regionFacts, nil
 }
 
-func (m *mirror) fault(format string, args ...any) { m.side.score.fault("MIRROR: "+format, args...) }
-
-func (m *mirror) doubt(organization, format string, args ...any) {
-	m.doubts = append(m.doubts, doubt{organization, time.Now(), fmt.Sprintf(format, args...)})
+func (m *mirror) violationf(format string, args ...any) {
+	m.cluster.recorder.violationf("MIRROR: "+format, args...)
 }
 
-// reportDoubts reports the discrepancies that no deletion has explained. The mirror must be at the end of the feed.
-func (m *mirror) reportDoubts() {
-	for _, d := range m.doubts {
-		m.fault("%s", d.text)
+func (m *mirror) addDiscrepancy(organization, format string, args ...any) {
+	m.discrepancies = append(m.discrepancies, discrepancy{organization, time.Now(), fmt.Sprintf(format, args...)})
+}
+
+// reportDiscrepancies reports the discrepancies that no deletion has explained. The mirror must be at the end of the feed.
+func (m *mirror) reportDiscrepancies() {
+	for _, d := range m.discrepancies {
+		m.violationf("%s", d.text)
 	}
-	m.doubts = nil
+	m.discrepancies = nil
 }
 
 // catchUp reads all that there is, while nobody writes.
 func (m *mirror) catchUp(ctx context.Context) {
-	for heard := time.Now(); ctx.Err() == nil; {
-		page, ok := m.page(0)
-		if !ok && time.Since(heard) > settleTimeout {
-			m.fault("no events could be read for %s", settleTimeout)
+	for lastRead := time.Now(); ctx.Err() == nil; {
+		page, ok := m.readPage(0)
+		if !ok && time.Since(lastRead) > settleTimeout {
+			m.violationf("no events could be read for %s", settleTimeout)
 			return
 		}
 		if !ok {
-			_ = rest(ctx, 50*time.Millisecond)
+			_ = sleep(ctx, 50*time.Millisecond)
 			continue
 		}
-		heard = time.Now()
-		m.take(&page)
+		lastRead = time.Now()
+		m.applyPage(&page)
 		if len(page.Events) == 0 {
-			m.reportDoubts()
+			m.reportDiscrepancies()
 			return
 		}
 	}
 }
 
 // compare compares the copy with what a node lists, while nobody writes.
-func (m *mirror) compare(b *book, found *inventory, p *place) {
-	for _, difference := range m.has[b.organization].differences(found.facts(b)) {
-		m.fault("%s %s", p.node.Name, difference)
+func (m *mirror) compare(org *orgModel, found *inventory, tn *testNode) {
+	for _, difference := range m.state[org.id].differences(found.facts(org)) {
+		m.violationf("%s %s", tn.node.Name, difference)
 	}
 }
 
@@ -270,28 +272,28 @@ func endsOrganization(e *api.Event) bool {
 // apply changes the facts as an event says. It is an error if the event cannot follow those before it.
 func (f facts) apply(e *api.Event) error {
 	key, value := factOf(e)
-	old, there := f[key]
-	due := there
+	old, exists := f[key]
+	valid := exists
 	switch verb := e.Type[strings.LastIndexByte(e.Type, '.')+1:]; {
 	case verb == "created", verb == "added", verb == "restored":
-		due, f[key] = !there, value
+		valid, f[key] = !exists, value
 	case verb == "deleted", verb == "removed", e.Type == "role.changed" && value == "":
 		delete(f, key)
 	case e.Type == "role.changed":
-		due, f[key] = old != value, value
+		valid, f[key] = old != value, value
 	case verb == "erased", verb == "ended":
-		due = !there
+		valid = !exists
 	default:
-		due, f[key] = there && follows(old, value), value
+		valid, f[key] = exists && isNextVersion(old, value), value
 	}
-	if !due {
+	if !valid {
 		return fmt.Errorf("%s %s of %q cannot follow %q", e.ID, e.Type, key+": "+value, old)
 	}
 	return nil
 }
 
-// follows reports whether no change was left out between two states of a user. Names that are numbers count the changes.
-func follows(old, next string) bool {
+// isNextVersion reports whether no change was left out between two states of a user. Names that are numbers count the changes.
+func isNextVersion(old, next string) bool {
 	before, _, _ := strings.Cut(old, " ")
 	after, _, _ := strings.Cut(next, " ")
 	a, err := strconv.Atoi(before)
@@ -328,12 +330,12 @@ func userFact(displayName, userName, externalID string) string {
 // differences says where facts are not those that they should be.
 func (f facts) differences(want facts) (all []string) {
 	for key := range want {
-		if has, there := f[key]; !there || has != want[key] {
-			all = append(all, fmt.Sprintf("has %q as %q, the mirror %q (%t)", key, want[key], has, there))
+		if got, ok := f[key]; !ok || got != want[key] {
+			all = append(all, fmt.Sprintf("has %q as %q, the mirror %q (%t)", key, want[key], got, ok))
 		}
 	}
 	for key := range f {
-		if _, there := want[key]; !there {
+		if _, ok := want[key]; !ok {
 			all = append(all, fmt.Sprintf("has no %q, the mirror has", key))
 		}
 	}
@@ -341,16 +343,16 @@ func (f facts) differences(want facts) (all []string) {
 }
 
 // facts returns what a mirror should know of an organization whose people and group were listed.
-func (i *inventory) facts(b *book) facts {
-	team := "team " + string(directory.AutomaticTeam(directory.OrganizationID(b.organization), directory.ResourceID(b.group)))
-	all := facts{"organization": b.slug, "group " + b.group: groupName, team: groupName}
+func (i *inventory) facts(org *orgModel) facts {
+	team := "team " + string(directory.AutomaticTeam(directory.OrganizationID(org.id), directory.ResourceID(org.group)))
+	all := facts{"organization": org.slug, "group " + org.group: groupName, team: groupName}
 	for _, users := range i.byName {
 		for _, u := range users {
 			all["user "+u.ID], all["role "+u.ID] = userFact(u.DisplayName, u.UserName, u.ExternalID), string(directory.RoleMember)
 		}
 	}
 	for member := range i.members {
-		all["group "+b.group+" "+member], all[team+" "+member] = "", string(directory.RoleMember)
+		all["group "+org.group+" "+member], all[team+" "+member] = "", string(directory.RoleMember)
 	}
 	return all
 }

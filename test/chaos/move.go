@@ -19,40 +19,40 @@ import (
 func moveOrganization(ctx context.Context, t *trial) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	second, err := t.openCluster(ctx)
+	second, err := t.startExtraCluster(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, second.close()) }()
-	from, to := t.side.region, second.region
-	o, err := populated(ctx, from, from.Nodes[0], fmt.Sprintf("moving-%d", time.Now().UnixMicro()))
+	from, to := t.cluster.region, second.region
+	o, err := createPopulatedOrg(ctx, from, from.Nodes[0], fmt.Sprintf("moving-%d", time.Now().UnixMicro()))
 	if err == nil {
-		err = from.AgreeOnMove(ctx, o, to)
+		err = from.PrepareMove(ctx, o, to)
 	}
 	if err != nil {
 		return err
 	}
-	t.observe()
+	t.startMeasuring()
 	created := 0
-	work, working := errgroup.WithContext(ctx)
-	work.Go(func() (err error) {
-		created, err = provisionThroughout(working, o, from, to)
+	g, groupCtx := errgroup.WithContext(ctx)
+	g.Go(func() (err error) {
+		created, err = provisionDuringMove(groupCtx, o, from, to)
 		return err
 	})
-	work.Go(func() error { return killWhenFrozen(working, t, o, second) })
-	work.Go(func() error {
-		return until(working, func(try int) error { return from.MoveOrganization(working, o, to, try%len(to.Nodes)) })
+	g.Go(func() error { return killWhenFrozen(groupCtx, t, o, second) })
+	g.Go(func() error {
+		return retry(groupCtx, func(try int) error { return from.MoveOrganization(groupCtx, o, to, try%len(to.Nodes)) })
 	})
-	if err := work.Wait(); err != nil {
+	if err := g.Wait(); err != nil {
 		return err
 	}
-	t.observed()
+	t.stopMeasuring()
 	for _, node := range to.Nodes {
 		if node.PID() == 0 {
 			err = errors.Join(err, to.Launch(ctx, node))
 		}
 		var all api.Organizations
-		if err = errors.Join(err, isWhole(ctx, o, node, recovered+created), to.Admin(ctx, node, http.MethodGet, "/organizations", nil, &all)); len(all.Organizations) != 1 {
+		if err = errors.Join(err, checkUserCount(ctx, o, node, testOrgSize+created), to.Admin(ctx, node, http.MethodGet, "/organizations", nil, &all)); len(all.Organizations) != 1 {
 			err = errors.Join(err, fmt.Errorf("%d organizations arrived", len(all.Organizations)))
 		}
 	}
@@ -60,8 +60,8 @@ func moveOrganization(ctx context.Context, t *trial) (err error) {
 }
 
 // killWhenFrozen kills the leaders of both clusters in the last step of a move.
-func killWhenFrozen(ctx context.Context, t *trial, o region.Organization, second *side) error {
-	old, err := t.side.leader(ctx)
+func killWhenFrozen(ctx context.Context, t *trial, o region.Organization, second *testCluster) error {
+	old, err := t.cluster.leader(ctx)
 	if err != nil {
 		return err
 	}
@@ -70,28 +70,28 @@ func killWhenFrozen(ctx context.Context, t *trial, o region.Organization, second
 		return err
 	}
 	for move := (api.MoveStatus{State: "consented"}); move.State == "consented"; {
-		if err := t.side.region.Admin(ctx, old.node, http.MethodGet, "/organizations/"+o.ID+"/move", nil, &move); err != nil {
+		if err := t.cluster.region.Admin(ctx, old.node, http.MethodGet, "/organizations/"+o.ID+"/move", nil, &move); err != nil {
 			return err
 		}
 	}
-	_ = rest(ctx, time.Duration(t.rng.IntN(100))*time.Millisecond) // so that trials meet each of its requests
-	t.strike(old, vanishes)
-	return errors.Join(old.node.Kill(), next.node.Kill(), t.succeeded(ctx, old))
+	_ = sleep(ctx, time.Duration(t.rng.IntN(100))*time.Millisecond) // so that trials meet each of its requests
+	t.beginFault(old, faultCrash)
+	return errors.Join(old.node.Kill(), next.node.Kill(), t.awaitNewLeader(ctx, old))
 }
 
-// provisionThroughout creates users at whichever node takes them, until the new cluster has taken some, and counts them.
-func provisionThroughout(ctx context.Context, o region.Organization, from, to *region.Region) (created int, err error) {
+// provisionDuringMove creates users at whichever node takes them, until the new cluster has taken some, and counts them.
+func provisionDuringMove(ctx context.Context, o region.Organization, from, to *region.Region) (created int, err error) {
 	nodes := slices.Concat(from.Nodes, to.Nodes)
-	for there := 0; there < 10 && err == nil; created++ {
+	for atDestination := 0; atDestination < 10 && err == nil; created++ {
 		user := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprint("meanwhile-", created)}
-		err = until(ctx, func(try int) error {
+		err = retry(ctx, func(try int) error {
 			node := nodes[try%len(nodes)]
 			status, _, err := region.Call(ctx, from.Client, http.MethodPost, o.SCIM(node)+"/Users", o.Token, "application/scim+json", user)
 			if status != http.StatusCreated && status != http.StatusConflict { // which follows an answer that was lost
 				return errors.Join(fmt.Errorf("create a user: status %d", status), err)
 			}
 			if slices.Contains(to.Nodes, node) {
-				there++
+				atDestination++
 			}
 			return nil
 		})
@@ -99,10 +99,10 @@ func provisionThroughout(ctx context.Context, o region.Organization, from, to *r
 	return created, err
 }
 
-// until tries something again and again, for as long as ctx lasts.
-func until(ctx context.Context, do func(try int) error) error {
+// retry tries something again and again, for as long as ctx lasts.
+func retry(ctx context.Context, do func(try int) error) error {
 	for try := 0; ; try++ {
-		if err := do(try); err == nil || rest(ctx, 20*time.Millisecond) != nil {
+		if err := do(try); err == nil || sleep(ctx, 20*time.Millisecond) != nil {
 			return err
 		}
 	}

@@ -14,9 +14,9 @@ import (
 // nameServer is where the run answers for the nodes' names, on the router.
 const nameServer = "198.18.0.53"
 
-// openNames starts the name server and makes it the only one that processes of the run know.
-func openNames(dir string) (*dnstest.Server, error) {
-	if err := ip("addr add " + nameServer + "/32 dev lo"); err != nil {
+// startDNS starts the name server and makes it the only one that processes of the run know.
+func startDNS(dir string) (*dnstest.Server, error) {
+	if err := runIP("addr add " + nameServer + "/32 dev lo"); err != nil {
 		return nil, err
 	}
 	server, err := dnstest.Listen(net.JoinHostPort(nameServer, "53"))
@@ -33,19 +33,19 @@ func openNames(dir string) (*dnstest.Server, error) {
 	return server, nil
 }
 
-// named gives a node's address a name, under which its peers know it.
-func (n *network) named(name, host string) error {
+// registerName gives a node's address a name, under which its peers know it.
+func (n *network) registerName(name, host string) error {
 	address, err := netip.ParseAddr(host)
 	if err != nil {
 		return err
 	}
 	n.hosts[host] = name + ".chaos"
-	n.names.SetAddresses(n.hosts[host], []netip.Addr{address})
+	n.dns.SetAddresses(n.hosts[host], []netip.Addr{address})
 	return nil
 }
 
-// byName returns a node's host:port with its name in place of the address.
-func (n *network) byName(peer string) string {
+// withHostName returns a node's host:port with its name in place of the address.
+func (n *network) withHostName(peer string) string {
 	host, port, err := net.SplitHostPort(peer)
 	if err != nil || n.hosts[host] == "" {
 		return peer

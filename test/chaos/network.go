@@ -17,19 +17,19 @@ import (
 	"domicile/internal/egress/dnstest"
 )
 
-// insideVariable tells a process that it is the one inside the namespaces.
-const insideVariable = "DOMICILE_CHAOS_INSIDE"
+// inNamespaceEnv tells a process that it is the one inside the namespaces.
+const inNamespaceEnv = "DOMICILE_CHAOS_INSIDE"
 
-// runInside runs this program again in namespaces of its own, and returns its exit code. Processes, links and mounts that it
+// runInNamespaces runs this program again in namespaces of its own, and returns its exit code. Processes, links and mounts that it
 // makes there end with it, however it ends.
-func runInside() int {
+func runInNamespaces() int {
 	self, err := os.Executable()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "chaos:", err)
 		return 1
 	}
 	cmd := exec.Command(self, os.Args[1:]...)
-	cmd.Env = append(os.Environ(), insideVariable+"=1")
+	cmd.Env = append(os.Environ(), inNamespaceEnv+"=1")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Pdeathsig:    syscall.SIGKILL,
@@ -56,12 +56,12 @@ func runInside() int {
 type network struct {
 	links    int
 	services byte
-	names    *dnstest.Server
+	dns      *dnstest.Server
 	hosts    map[string]string // the nodes' names, by address
 }
 
-// openNetwork makes the fresh namespaces usable.
-func openNetwork(dir string) (*network, error) {
+// setUpNetwork makes the fresh namespaces usable.
+func setUpNetwork(dir string) (*network, error) {
 	for _, tool := range []string{"ip", "nsenter"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			return nil, fmt.Errorf("partitions need %s (iproute2, util-linux): %w", tool, err)
@@ -76,11 +76,11 @@ func openNetwork(dir string) (*network, error) {
 	if err := os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0o644); err != nil {
 		return nil, fmt.Errorf("route in the namespace: %w", err)
 	}
-	if err := ip("link set lo up"); err != nil {
+	if err := runIP("link set lo up"); err != nil {
 		return nil, err
 	}
-	names, err := openNames(dir)
-	return &network{names: names, hosts: make(map[string]string)}, err
+	dns, err := startDNS(dir)
+	return &network{dns: dns, hosts: make(map[string]string)}, err
 }
 
 // addHost makes a namespace for a node and a link to it, and returns the node's address.
@@ -88,10 +88,10 @@ func (n *network) addHost(name string) (string, error) {
 	n.links++
 	router, host := fmt.Sprintf("198.18.%d.1", n.links), fmt.Sprintf("198.18.%d.2", n.links)
 	outer := fmt.Sprintf("link%d", n.links)
-	if err := ip("netns add " + name); err != nil {
+	if err := runIP("netns add " + name); err != nil {
 		return "", err
 	}
-	err := ip(
+	err := runIP(
 		fmt.Sprintf("link add %s type veth peer name eth0 netns %s", outer, name),
 		fmt.Sprintf("addr add %s/30 dev %s", router, outer),
 		fmt.Sprintf("link set %s up", outer),
@@ -99,10 +99,10 @@ func (n *network) addHost(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := n.named(name, host); err != nil {
+	if err := n.registerName(name, host); err != nil {
 		return "", err
 	}
-	return host, ipIn(name,
+	return host, runIPIn(name,
 		"link set lo up",
 		fmt.Sprintf("addr add %s/30 dev eth0", host),
 		"link set eth0 up",
@@ -114,8 +114,8 @@ func (n *network) addHost(name string) (string, error) {
 func (n *network) addService(name string) (string, error) {
 	n.services++
 	address := netip.AddrFrom4([4]byte{10, 0, 0, n.services})
-	n.names.SetAddresses(name, []netip.Addr{address})
-	return address.String(), ip("addr add " + address.String() + "/32 dev lo")
+	n.dns.SetAddresses(name, []netip.Addr{address})
+	return address.String(), runIP("addr add " + address.String() + "/32 dev lo")
 }
 
 // expose serves a loopback address to the nodes over https, until the run ends. They trust the certificate, see newReceiver.
@@ -134,20 +134,20 @@ func (n *network) expose(target string) (string, error) {
 	return "https://" + host, nil
 }
 
-// launcher is the command line that runs a process in a node's namespace, under the process id of the launcher.
-func launcher(name string) []string {
+// nsenterCommand is the command line that runs a process in a node's namespace, under the process id of the launcher.
+func nsenterCommand(name string) []string {
 	return []string{"nsenter", "--net=" + filepath.Join("/run/netns", name)}
 }
 
 // direction is one way between two nodes, by address.
 type direction struct{ from, to string }
 
-// bothWays are all directions between one node and others.
-func bothWays(one string, others []string) []direction {
-	return append(outOf(one, others), into(one, others)...)
+// bothDirections are all directions between one node and others.
+func bothDirections(one string, others []string) []direction {
+	return append(outboundDirections(one, others), inboundDirections(one, others)...)
 }
 
-func outOf(one string, others []string) []direction {
+func outboundDirections(one string, others []string) []direction {
 	var all []direction
 	for _, other := range others {
 		all = append(all, direction{one, other})
@@ -155,7 +155,7 @@ func outOf(one string, others []string) []direction {
 	return all
 }
 
-func into(one string, others []string) []direction {
+func inboundDirections(one string, others []string) []direction {
 	var all []direction
 	for _, other := range others {
 		all = append(all, direction{other, one})
@@ -163,27 +163,27 @@ func into(one string, others []string) []direction {
 	return all
 }
 
-// cut drops, without a word, whatever is sent in these directions.
-func cut(directions []direction) error { return rules("add", directions) }
+// blockTraffic drops, without a word, whatever is sent in these directions.
+func blockTraffic(directions []direction) error { return changeRules("add", directions) }
 
-// heal undoes cut.
-func heal(directions []direction) error { return rules("del", directions) }
+// unblockTraffic undoes cut.
+func unblockTraffic(directions []direction) error { return changeRules("del", directions) }
 
-func rules(verb string, directions []direction) error {
+func changeRules(verb string, directions []direction) error {
 	var lines []string
 	for _, d := range directions {
 		lines = append(lines, fmt.Sprintf("rule %s from %s to %s blackhole", verb, d.from, d.to))
 	}
-	return ip(lines...)
+	return runIP(lines...)
 }
 
-// ip runs lines of the ip command in the run's own namespace.
-func ip(lines ...string) error { return batch(lines) }
+// runIP runs lines of the ip command in the run's own namespace.
+func runIP(lines ...string) error { return runIPBatch(lines) }
 
-// ipIn runs them in a node's namespace.
-func ipIn(name string, lines ...string) error { return batch(lines, "-n", name) }
+// runIPIn runs them in a node's namespace.
+func runIPIn(name string, lines ...string) error { return runIPBatch(lines, "-n", name) }
 
-func batch(lines []string, args ...string) error {
+func runIPBatch(lines []string, args ...string) error {
 	cmd := exec.Command("ip", append(args, "-batch", "-")...)
 	cmd.Stdin = strings.NewReader(strings.Join(lines, "\n") + "\n")
 	if out, err := cmd.CombinedOutput(); err != nil {

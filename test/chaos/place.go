@@ -9,82 +9,82 @@ import (
 	"domicile/test/region"
 )
 
-// excuse is what a strike allows the struck node's own clients to meet.
-type excuse int32
+// faultKind is what a strike allows the struck node's own clients to meet.
+type faultKind int32
 
 const (
-	none     excuse = iota // not struck
-	refuses                // may answer 503 at any time, but must answer: it is cut off, not gone
-	closes                 // stops in order: refuses connections; only those who stay with it against /readyz may lose one
-	vanishes               // is gone or frozen without a word
+	faultNone      faultKind = iota // not struck
+	faultPartition                  // may answer 503 at any time, but must answer: it is cut off, not gone
+	faultShutdown                   // stops in order: refuses connections; only those who stay with it against /readyz may lose one
+	faultCrash                      // is gone or frozen without a word
 )
 
-// place is a node as its clients see it.
-type place struct {
+// testNode is a node as its clients see it.
+type testNode struct {
 	index   int
 	node    *region.Node
 	address string // of the public listener, host:port
 
-	healthy atomic.Bool  // what a balancer thinks
-	struck  atomic.Int32 // an excuse
-	last    atomic.Int32 // the excuse before it became none
-	until   atomic.Int64 // when the last strike ended, Unix nanoseconds
-	vanish  atomic.Int64 // when the process was last known to be another one, Unix nanoseconds
+	healthy     atomic.Bool  // what a balancer thinks
+	fault       atomic.Int32 // an excuse
+	lastFault   atomic.Int32 // the excuse before it became none
+	faultEnded  atomic.Int64 // when the last strike ended, Unix nanoseconds
+	restartedAt atomic.Int64 // when the process was last known to be another one, Unix nanoseconds
 }
 
-func newPlace(index int, node *region.Node) *place {
-	p := &place{index: index, node: node, address: strings.TrimPrefix(node.URL, "http://")}
-	p.healthy.Store(true)
-	return p
+func newTestNode(index int, node *region.Node) *testNode {
+	tn := &testNode{index: index, node: node, address: strings.TrimPrefix(node.URL, "http://")}
+	tn.healthy.Store(true)
+	return tn
 }
 
-// strike begins an excuse; pardon ends it.
-func (p *place) strike(e excuse) { p.struck.Store(int32(e)) }
+// beginFault begins an excuse; pardon ends it.
+func (tn *testNode) beginFault(kind faultKind) { tn.fault.Store(int32(kind)) }
 
-func (p *place) pardon() {
-	if was := p.struck.Swap(int32(none)); was != int32(none) {
-		p.last.Store(was)
-		p.until.Store(time.Now().UnixNano())
+func (tn *testNode) endFault() {
+	if previous := tn.fault.Swap(int32(faultNone)); previous != int32(faultNone) {
+		tn.lastFault.Store(previous)
+		tn.faultEnded.Store(time.Now().UnixNano())
 	}
 }
 
-// excused is what the node's clients were allowed to meet in a request that began then and ends now.
-func (p *place) excused(began time.Time) excuse {
-	if e := excuse(p.struck.Load()); e != none {
-		return e
+// faultSince is what the node's clients were allowed to meet in a request that began then and ends now.
+func (tn *testNode) faultSince(began time.Time) faultKind {
+	if kind := faultKind(tn.fault.Load()); kind != faultNone {
+		return kind
 	}
-	if began.UnixNano() < p.until.Load() {
-		return excuse(p.last.Load())
+	if began.UnixNano() < tn.faultEnded.Load() {
+		return faultKind(tn.lastFault.Load())
 	}
-	return none
+	return faultNone
 }
 
 // start starts a node that has ended: a new process serves its address.
-func (p *place) start() error {
-	if err := p.node.Start(); err != nil {
+func (tn *testNode) start() error {
+	if err := tn.node.Start(); err != nil {
 		return err
 	}
-	p.vanish.Store(time.Now().UnixNano())
+	tn.restartedAt.Store(time.Now().UnixNano())
 	return nil
 }
 
-// restarted tells that a connection from then leads to a process that is no more.
-func (p *place) restarted(born time.Time) bool { return born.UnixNano() < p.vanish.Load() }
+// restartedSince tells that a connection from then leads to a process that is no more.
+func (tn *testNode) restartedSince(t time.Time) bool { return t.UnixNano() < tn.restartedAt.Load() }
 
-// probeEvery is how often a balancer asks; much less than the harness's drain delay.
-const probeEvery = 60 * time.Millisecond
+// probeInterval is how often a balancer asks; much less than the harness's drain delay.
+const probeInterval = 60 * time.Millisecond
 
 // probe follows /readyz until ctx ends.
-func (p *place) probe(ctx context.Context) {
-	for rest(ctx, probeEvery) == nil {
-		asking, cancel := context.WithTimeout(ctx, 250*time.Millisecond)
-		p.healthy.Store(p.node.Ready(asking))
+func (tn *testNode) probe(ctx context.Context) {
+	for sleep(ctx, probeInterval) == nil {
+		probeCtx, cancel := context.WithTimeout(ctx, 250*time.Millisecond)
+		tn.healthy.Store(tn.node.Ready(probeCtx))
 		cancel()
 	}
 }
 
-// rest waits, or gives ctx's error.
-func rest(ctx context.Context, d time.Duration) error {
+// sleep waits, or gives ctx's error.
+func sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

@@ -12,31 +12,31 @@ import (
 
 // reader looks at what the writers of an organization change. Every other reader stays with its node, whatever happens.
 type reader struct {
-	side   *side
-	book   *book
-	name   string
-	home   int
-	sticky bool
-	think  time.Duration
-	rng    *rand.Rand
-	client *client
+	cluster *testCluster
+	org     *orgModel
+	name    string
+	home    int
+	sticky  bool
+	think   time.Duration
+	rng     *rand.Rand
+	client  *client
 }
 
-func newReader(s *side, i int, think time.Duration, seed uint64) *reader {
-	b := s.books[i%len(s.books)]
+func newReader(tc *testCluster, i int, think time.Duration, seed uint64) *reader {
+	org := tc.orgs[i%len(tc.orgs)]
 	return &reader{
-		side: s, book: b, name: fmt.Sprintf("%s-r%d", s.region.ID, i), home: i / 4 % len(s.places), sticky: i/2%2 == 0,
-		think: think, rng: random(seed, "reader-"+s.region.ID, i), client: newClient(s.places, b.token),
+		cluster: tc, org: org, name: fmt.Sprintf("%s-r%d", tc.region.ID, i), home: i / 4 % len(tc.nodes), sticky: i/2%2 == 0,
+		think: think, rng: newRand(seed, "reader-"+tc.region.ID, i), client: newClient(tc.nodes, org.token),
 	}
 }
 
 func (r *reader) run(ctx context.Context) {
 	defer r.client.close()
 	for ctx.Err() == nil {
-		r.side.gate.RLock()
+		r.cluster.gate.RLock()
 		r.step(ctx)
-		r.side.gate.RUnlock()
-		if rest(ctx, r.think) != nil {
+		r.cluster.gate.RUnlock()
+		if sleep(ctx, r.think) != nil {
 			return
 		}
 	}
@@ -44,110 +44,110 @@ func (r *reader) run(ctx context.Context) {
 
 // step is one read of the mix.
 func (r *reader) step(ctx context.Context) {
-	switch dice := r.rng.IntN(100); {
-	case dice < 50:
-		r.readCounter(ctx, r.book.counters[r.rng.IntN(len(r.book.counters))])
-	case dice < 70:
+	switch roll := r.rng.IntN(100); {
+	case roll < 50:
+		r.readCounter(ctx, r.org.counters[r.rng.IntN(len(r.org.counters))])
+	case roll < 70:
 		r.readGroup(ctx)
 	default:
-		if l := r.book.someLife(r.rng); l != nil && dice < 90 {
-			r.findLife(ctx, l)
+		if l := r.org.randomLifecycle(r.rng); l != nil && roll < 90 {
+			r.findUserByName(ctx, l)
 		} else if l != nil {
-			r.readLife(ctx, l)
+			r.readUserByID(ctx, l)
 		}
 	}
 }
 
 func (r *reader) readCounter(ctx context.Context, c *counter) {
 	floor := c.floor()
-	a, ok := r.get(ctx, "read", c.userName, "/Users/"+c.id, http.StatusNotFound)
+	resp, ok := r.get(ctx, "read", c.userName, "/Users/"+c.id, http.StatusNotFound)
 	if !ok {
 		return
 	}
 	var u user
-	if a.status == http.StatusOK && json.Unmarshal(a.body, &u) != nil {
-		r.side.score.fault("%s read %s: unreadable: %.300s", r.name, c.userName, a.body)
+	if resp.status == http.StatusOK && json.Unmarshal(resp.body, &u) != nil {
+		r.cluster.recorder.violationf("%s read %s: unreadable: %.300s", r.name, c.userName, resp.body)
 		return
 	}
-	r.judge("displayName of "+c.userName, u.DisplayName, c.observe(floor, c.shows(u.DisplayName)))
+	r.reportIfStale("displayName of "+c.userName, u.DisplayName, c.observe(floor, c.matcher(u.DisplayName)))
 }
 
 func (r *reader) readGroup(ctx context.Context) {
-	floors := make([]int64, len(r.book.links))
-	for i, l := range r.book.links {
-		floors[i] = l.floor()
+	floors := make([]int64, len(r.org.memberships))
+	for i, m := range r.org.memberships {
+		floors[i] = m.floor()
 	}
-	a, ok := r.get(ctx, "group", r.book.group, "/Groups/"+r.book.group)
+	resp, ok := r.get(ctx, "group", r.org.group, "/Groups/"+r.org.group)
 	if !ok {
 		return
 	}
-	members, err := decodeMembers(a.body)
+	members, err := decodeMembers(resp.body)
 	if err != nil {
-		r.side.score.fault("%s read group %s: %v", r.name, r.book.group, err)
+		r.cluster.recorder.violationf("%s read group %s: %v", r.name, r.org.group, err)
 		return
 	}
-	for i, l := range r.book.links {
-		r.judge("membership of "+l.member, members[l.member], l.observe(floors[i], l.shows(members[l.member])))
+	for i, m := range r.org.memberships {
+		r.reportIfStale("membership of "+m.member, members[m.member], m.observe(floors[i], m.matcher(members[m.member])))
 	}
 }
 
-// findLife looks a user up through the index of names.
-func (r *reader) findLife(ctx context.Context, l *life) {
+// findUserByName looks a user up through the index of names.
+func (r *reader) findUserByName(ctx context.Context, l *lifecycle) {
 	floor := l.floor()
 	path := "/Users?filter=" + url.QueryEscape(fmt.Sprintf("userName eq %q", l.userName))
-	a, ok := r.get(ctx, "find", l.userName, path)
+	resp, ok := r.get(ctx, "find", l.userName, path)
 	if !ok {
 		return
 	}
-	users, _, err := decodeList(a.body)
+	users, _, err := decodeList(resp.body)
 	if err != nil || len(users) > 1 {
-		r.side.score.fault("%s looked for %s and found %d: %v", r.name, l.userName, len(users), err)
+		r.cluster.recorder.violationf("%s looked for %s and found %d: %v", r.name, l.userName, len(users), err)
 		return
 	}
-	r.judge("existence by name of "+l.userName, len(users), l.observe(floor, l.shows(len(users) == 1)))
+	r.reportIfStale("existence by name of "+l.userName, len(users), l.observe(floor, l.matcher(len(users) == 1)))
 }
 
-// readLife reads a user by id; before the creation was acknowledged nobody knows it.
-func (r *reader) readLife(ctx context.Context, l *life) {
-	id := l.identity()
+// readUserByID reads a user by id; before the creation was acknowledged nobody knows it.
+func (r *reader) readUserByID(ctx context.Context, l *lifecycle) {
+	id := l.userID()
 	if id == "" {
 		return
 	}
 	floor := l.floor()
-	a, ok := r.get(ctx, "life", l.userName, "/Users/"+id, http.StatusNotFound)
+	resp, ok := r.get(ctx, "life", l.userName, "/Users/"+id, http.StatusNotFound)
 	if !ok {
 		return
 	}
-	r.judge("existence by id of "+l.userName, a.status, l.observe(floor, l.shows(a.status == http.StatusOK)))
+	r.reportIfStale("existence by id of "+l.userName, resp.status, l.observe(floor, l.matcher(resp.status == http.StatusOK)))
 }
 
-func (r *reader) judge(what string, seen any, err error) {
+func (r *reader) reportIfStale(subject string, seen any, err error) {
 	if err != nil {
-		r.side.score.fault("STALE: %s saw %v as %s: it %v", r.name, seen, what, err)
+		r.cluster.recorder.violationf("STALE: %s saw %v as %s: it %v", r.name, seen, subject, err)
 	}
 }
 
 // get reads once; ok tells that the answer is 200 or one of the other statuses that mean something.
-func (r *reader) get(ctx context.Context, kind, key, path string, also ...int) (answer, bool) {
+func (r *reader) get(ctx context.Context, kind, key, path string, otherStatuses ...int) (response, bool) {
 	node := r.home
 	if !r.sticky {
-		node = r.side.route(r.home, 0)
+		node = r.cluster.route(r.home, 0)
 	}
 	began := time.Now()
-	a := r.client.do(node, http.MethodGet, "/scim/v2/"+r.book.organization+path, nil)
-	good := a.status == http.StatusOK
-	for _, status := range also {
-		good = good || a.status == status
+	resp := r.client.do(node, http.MethodGet, "/scim/v2/"+r.org.id+path, nil)
+	expected := resp.status == http.StatusOK
+	for _, status := range otherStatuses {
+		expected = expected || resp.status == status
 	}
-	r.side.score.record(op{
-		client: r.name, sticky: r.sticky, kind: kind, key: key, place: r.side.places[node],
-		began: began, ended: time.Now(), answer: a, good: good,
+	r.cluster.recorder.record(op{
+		client: r.name, sticky: r.sticky, kind: kind, key: key, target: r.cluster.nodes[node],
+		began: began, ended: time.Now(), response: resp, expected: expected,
 	})
-	if a.outcome != answered {
-		_ = rest(ctx, 50*time.Millisecond)
-		return a, false
+	if resp.outcome != outcomeResponded {
+		_ = sleep(ctx, 50*time.Millisecond)
+		return resp, false
 	}
-	return a, good
+	return resp, expected
 }
 
 // user is what the clients look at.

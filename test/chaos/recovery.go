@@ -14,107 +14,107 @@ import (
 	"domicile/test/region"
 )
 
-// recovered is how many people the organization has that comes back.
-const recovered = 1000
+// testOrgSize is how many people the organization has that comes back.
+const testOrgSize = 1000
 
 // recoverOrganization deletes an organization and brings it back from a backup. The leader is killed meanwhile, and nobody else may notice.
 func recoverOrganization(ctx context.Context, t *trial) error {
-	r := t.side.region
-	leader, err := t.side.leader(ctx)
+	r := t.cluster.region
+	leader, err := t.cluster.leader(ctx)
 	if err != nil {
 		return err
 	}
-	helper := t.side.others(leader)[0].node
-	o, err := populated(ctx, r, helper, fmt.Sprintf("lost-%d", time.Now().UnixMicro()))
+	follower := t.cluster.nodesExcept(leader)[0].node
+	o, err := createPopulatedOrg(ctx, r, follower, fmt.Sprintf("lost-%d", time.Now().UnixMicro()))
 	if err != nil {
 		return err
 	}
-	name, err := t.side.backup(ctx, helper)
+	name, err := t.cluster.saveBackup(ctx, follower)
 	if err != nil {
 		return err
 	}
-	if err := r.Admin(ctx, helper, http.MethodDelete, "/organizations/"+o.ID, nil, nil); err != nil {
+	if err := r.Admin(ctx, follower, http.MethodDelete, "/organizations/"+o.ID, nil, nil); err != nil {
 		return err
 	}
-	back := make(chan error, 1)
-	go func() { back <- bringBack(ctx, r, helper, o.Slug, name) }()
-	if err := awaitParts(ctx, r.At(helper), o, back); err != nil {
+	done := make(chan error, 1)
+	go func() { done <- restoreOrg(ctx, r, follower, o.Slug, name) }()
+	if err := awaitParts(ctx, r.AdminAPI(follower), o, done); err != nil {
 		return err
 	}
-	t.strike(leader, vanishes)
-	err = errors.Join(leader.node.Kill(), t.succeeded(ctx, leader), <-back)
-	t.observed()
-	return errors.Join(err, isWhole(ctx, o, helper, recovered))
+	t.beginFault(leader, faultCrash)
+	err = errors.Join(leader.node.Kill(), t.awaitNewLeader(ctx, leader), <-done)
+	t.stopMeasuring()
+	return errors.Join(err, checkUserCount(ctx, o, follower, testOrgSize))
 }
 
 // awaitParts waits until an organization is on its way back.
-func awaitParts(ctx context.Context, at region.API, o region.Organization, back chan error) (err error) {
+func awaitParts(ctx context.Context, client region.API, o region.Organization, done chan error) (err error) {
 	var staged api.ArchiveParts
-	for err == nil && len(staged.Parts) == 0 && len(back) == 0 {
-		err = at.Do(ctx, http.MethodGet, "/archive-parts/"+o.ID, nil, &staged)
+	for err == nil && len(staged.Parts) == 0 && len(done) == 0 {
+		err = client.Do(ctx, http.MethodGet, "/archive-parts/"+o.ID, nil, &staged)
 	}
 	return err
 }
 
-// populated makes an organization of many people.
-func populated(ctx context.Context, r *region.Region, node *region.Node, slug string) (region.Organization, error) {
+// createPopulatedOrg makes an organization of many people.
+func createPopulatedOrg(ctx context.Context, r *region.Region, node *region.Node, slug string) (region.Organization, error) {
 	o, err := r.NewOrganization(ctx, node, slug, "")
 	if err != nil {
 		return o, err
 	}
-	var people []map[string]any
-	for i := range recovered {
-		people = append(people, map[string]any{"method": http.MethodPost, "path": "/Users", "bulkId": fmt.Sprint(i), "data": map[string]any{
+	var operations []map[string]any
+	for i := range testOrgSize {
+		operations = append(operations, map[string]any{"method": http.MethodPost, "path": "/Users", "bulkId": fmt.Sprint(i), "data": map[string]any{
 			"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprintf("user-%d@%s.example", i, slug),
 		}})
 	}
-	return o, o.At(node).Do(ctx, http.MethodPost, "/Bulk", map[string]any{"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:BulkRequest"}, "Operations": people}, nil)
+	return o, o.ProvisioningAPI(node).Do(ctx, http.MethodPost, "/Bulk", map[string]any{"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:BulkRequest"}, "Operations": operations}, nil)
 }
 
-// backup puts a backup where the region's schedule puts its own.
-func (s *side) backup(ctx context.Context, node *region.Node) (name string, err error) {
+// saveBackup puts a backup where the region's schedule puts its own.
+func (tc *testCluster) saveBackup(ctx context.Context, node *region.Node) (name string, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, node.URL+"/api/v1/backup", nil)
 	if err != nil {
 		return "", err
 	}
-	request.Header.Set("Authorization", "Bearer "+s.region.Operator)
-	answer, err := s.region.Client.Do(request)
+	request.Header.Set("Authorization", "Bearer "+tc.region.Operator)
+	resp, err := tc.region.Client.Do(request)
 	if err != nil {
 		return "", err
 	}
-	defer answer.Body.Close()
-	content, err := io.ReadAll(answer.Body)
-	if err != nil || answer.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("back up: status %d, %w", answer.StatusCode, err)
+	defer resp.Body.Close()
+	content, err := io.ReadAll(resp.Body)
+	if err != nil || resp.StatusCode != http.StatusOK {
+		return "", fmt.Errorf("back up: status %d, %w", resp.StatusCode, err)
 	}
-	name = fmt.Sprintf("%s-%s.backup", s.region.ID, time.Now().UTC().Format("20060102T150405Z"))
-	return name, os.WriteFile(filepath.Join(s.backups, name), content, 0o600)
+	name = fmt.Sprintf("%s-%s.backup", tc.region.ID, time.Now().UTC().Format("20060102T150405Z"))
+	return name, os.WriteFile(filepath.Join(tc.backupDir, name), content, 0o600)
 }
 
-// bringBack asks until all is there, whatever becomes of single requests.
-func bringBack(ctx context.Context, r *region.Region, node *region.Node, slug, backup string) error {
+// restoreOrg asks until all is there, whatever becomes of single requests.
+func restoreOrg(ctx context.Context, r *region.Region, node *region.Node, slug, backup string) error {
 	for {
-		var did api.Recovered
-		err := r.Admin(ctx, node, http.MethodPost, "/organizations/"+slug+"/recovery", map[string]any{"backup": backup}, &did)
-		if err == nil && did.Left == 0 {
+		var result api.Recovered
+		err := r.Admin(ctx, node, http.MethodPost, "/organizations/"+slug+"/recovery", map[string]any{"backup": backup}, &result)
+		if err == nil && result.Left == 0 {
 			return nil
 		}
-		if rest(ctx, 100*time.Millisecond) != nil {
+		if sleep(ctx, 100*time.Millisecond) != nil {
 			return fmt.Errorf("bring an organization back: %w", errors.Join(err, ctx.Err()))
 		}
 	}
 }
 
-// isWhole asks as the identity provider does, with the token from before: everybody is there once.
-func isWhole(ctx context.Context, o region.Organization, node *region.Node, people int) error {
+// checkUserCount asks as the identity provider does, with the token from before: everybody is there once.
+func checkUserCount(ctx context.Context, o region.Organization, node *region.Node, want int) error {
 	var list struct {
 		Total int `json:"totalResults"`
 	}
-	if err := o.At(node).Do(ctx, http.MethodGet, "/Users?count=0", nil, &list); err != nil {
+	if err := o.ProvisioningAPI(node).Do(ctx, http.MethodGet, "/Users?count=0", nil, &list); err != nil {
 		return err
 	}
-	if list.Total != people {
-		return fmt.Errorf("the organization has %d of %d people", list.Total, people)
+	if list.Total != want {
+		return fmt.Errorf("the organization has %d of %d people", list.Total, want)
 	}
 	return nil
 }

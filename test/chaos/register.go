@@ -38,11 +38,11 @@ func (r *register) floor() int64 {
 }
 
 // observe judges a read that began at floor and ends now; shows reports whether what it saw is what a version looks like.
-func (r *register) observe(floor int64, shows func(version int64) bool) error {
+func (r *register) observe(floor int64, matches func(version int64) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for version := floor; version <= r.attempted; version++ {
-		if shows(version) {
+		if matches(version) {
 			r.seen = max(r.seen, version) // of several that look alike, the oldest: never a floor that is too high
 			return nil
 		}

@@ -2,24 +2,24 @@ package main
 
 import "testing"
 
-func TestRegister_whatAReadMayShow(t *testing.T) {
+func TestRegister_validatesReads(t *testing.T) {
 	type step struct {
-		do    string // attempt, ack, begin (a read), see
-		value int64
-		bad   bool
+		do      string // attempt, ack, begin (a read), see
+		value   int64
+		wantErr bool
 	}
 	for name, steps := range map[string][]step{
 		"nothing yet":                      {{do: "begin"}, {do: "see", value: 0}},
 		"acknowledged before the read":     {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 1}},
-		"stale":                            {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 0, bad: true}},
+		"stale":                            {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 0, wantErr: true}},
 		"acknowledged during the read":     {{do: "begin"}, {do: "attempt"}, {do: "ack", value: 1}, {do: "see", value: 0}},
 		"in doubt, applied":                {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}},
 		"in doubt, not applied":            {{do: "attempt"}, {do: "begin"}, {do: "see", value: 0}},
-		"in doubt, seen, then unseen":      {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}, {do: "begin"}, {do: "see", value: 0, bad: true}},
+		"in doubt, seen, then unseen":      {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}, {do: "begin"}, {do: "see", value: 0, wantErr: true}},
 		"seen by a read that ended later":  {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}, {do: "see", value: 0}},
-		"from the future":                  {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 2, bad: true}},
-		"an old write applied once more":   {{do: "attempt"}, {do: "ack", value: 1}, {do: "attempt"}, {do: "ack", value: 2}, {do: "begin"}, {do: "see", value: 1, bad: true}},
-		"acknowledged late and out of use": {{do: "attempt"}, {do: "attempt"}, {do: "ack", value: 2}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 1, bad: true}},
+		"from the future":                  {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 2, wantErr: true}},
+		"an old write applied once more":   {{do: "attempt"}, {do: "ack", value: 1}, {do: "attempt"}, {do: "ack", value: 2}, {do: "begin"}, {do: "see", value: 1, wantErr: true}},
+		"acknowledged late and out of use": {{do: "attempt"}, {do: "attempt"}, {do: "ack", value: 2}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 1, wantErr: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var r register
@@ -34,8 +34,8 @@ func TestRegister_whatAReadMayShow(t *testing.T) {
 					floor = r.floor()
 				case "see":
 					err := r.observe(floor, func(version int64) bool { return version == s.value })
-					if (err != nil) != s.bad {
-						t.Errorf("step %d: error %v, want one: %v", i, err, s.bad)
+					if (err != nil) != s.wantErr {
+						t.Errorf("step %d: error %v, want one: %v", i, err, s.wantErr)
 					}
 				}
 			}
@@ -43,26 +43,26 @@ func TestRegister_whatAReadMayShow(t *testing.T) {
 	}
 }
 
-func TestRegister_versionsThatLookAlike(t *testing.T) {
-	var l link
+func TestRegister_handlesVersionsWithEqualValues(t *testing.T) {
+	var m membership
 	for range 3 {
-		l.ack(l.attempt())
+		m.ack(m.attempt())
 	}
-	if err := l.observe(l.floor(), l.shows(true)); err != nil {
+	if err := m.observe(m.floor(), m.matcher(true)); err != nil {
 		t.Errorf("a member after three toggles: %v", err)
 	}
-	if l.observe(l.floor(), l.shows(false)) == nil {
+	if m.observe(m.floor(), m.matcher(false)) == nil {
 		t.Error("no member after three toggles was not noticed")
 	}
-	l.attempt() // in doubt: both are right, and seeing the newer one binds
-	floor := l.floor()
-	if err := l.observe(floor, l.shows(true)); err != nil {
+	m.attempt() // in doubt: both are right, and seeing the newer one binds
+	floor := m.floor()
+	if err := m.observe(floor, m.matcher(true)); err != nil {
 		t.Error(err)
 	}
-	if err := l.observe(floor, l.shows(false)); err != nil {
+	if err := m.observe(floor, m.matcher(false)); err != nil {
 		t.Error(err)
 	}
-	if l.observe(l.floor(), l.shows(true)) == nil {
+	if m.observe(m.floor(), m.matcher(true)) == nil {
 		t.Error("a toggle that was seen and then unseen was not noticed")
 	}
 }

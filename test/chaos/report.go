@@ -11,14 +11,14 @@ import (
 // printProgress tells of a kind of strike when it is over, with examples of what broke.
 func printProgress(r *row) {
 	fmt.Printf("%-20s %2d trials, median %s, worst %s, whole %s: %s\n", r.name, r.trials,
-		inMilliseconds(r.median()), inMilliseconds(r.worst()), inMilliseconds(r.whole), verdict(r))
-	for _, example := range r.tally.examples {
+		formatMillis(r.median()), formatMillis(r.worst()), formatMillis(r.overallGap), verdict(r))
+	for _, example := range r.stats.examples {
 		fmt.Println("   ", example)
 	}
 }
 
 // printReport prints the table and returns the number of rows that failed.
-func printReport(out io.Writer, rows []row, took time.Duration) (failed int) {
+func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) {
 	fmt.Fprintln(out)
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(w, strings.Join([]string{
@@ -28,21 +28,21 @@ func printReport(out io.Writer, rows []row, took time.Duration) (failed int) {
 	for i := range rows {
 		r := &rows[i]
 		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%d\t%d\t%s\t%d\t%d\t%d\t%d\t%s\t\n", r.name, r.trials,
-			inMilliseconds(r.median()), goalText(r.goal.median), inMilliseconds(r.worst()), goalText(r.goal.worst),
-			inMilliseconds(r.whole), inMilliseconds(r.limit), len(r.tally.acks), r.tally.reads, inMilliseconds(r.tally.slowest),
-			r.tally.refused, r.tally.excused, r.tally.own, r.tally.faults, verdict(r))
+			formatMillis(r.median()), formatGoal(r.goal.median), formatMillis(r.worst()), formatGoal(r.goal.worst),
+			formatMillis(r.overallGap), formatMillis(r.limit), len(r.stats.acks), r.stats.reads, formatMillis(r.stats.slowest),
+			r.stats.healthy503s, r.stats.faulted503s, r.stats.lost, r.stats.violations, verdict(r))
 		if len(r.failures()) > 0 {
 			failed++
 		}
 	}
 	_ = w.Flush() // out is the terminal
-	fmt.Fprintf(out, "\ntimes in milliseconds; 503, slowest and errors are of nodes that were not struck; took %s\n", took.Round(time.Second))
+	fmt.Fprintf(out, "\ntimes in milliseconds; 503, slowest and errors are of nodes that were not struck; took %s\n", elapsed.Round(time.Second))
 	for i := range rows {
 		for _, reason := range rows[i].failures() {
 			fmt.Fprintf(out, "FAIL %s: %s\n", rows[i].name, reason)
 		}
 		if i == len(rows)-1 {
-			for _, example := range rows[i].tally.examples { // the others were told as they came
+			for _, example := range rows[i].stats.examples { // the others were told as they came
 				fmt.Fprintln(out, "   ", example)
 			}
 		}
@@ -55,22 +55,22 @@ func verdict(r *row) string {
 	switch {
 	case len(r.failures()) > 0:
 		return "FAIL"
-	case beyond(r.median(), r.goal.median) || beyond(r.worst(), r.goal.worst):
+	case exceedsGoal(r.median(), r.goal.median) || exceedsGoal(r.worst(), r.goal.worst):
 		return "ok, slow"
 	}
 	return "ok"
 }
 
-func beyond(measured, goal time.Duration) bool { return goal > 0 && measured > goal }
+func exceedsGoal(measured, goal time.Duration) bool { return goal > 0 && measured > goal }
 
-func goalText(d time.Duration) string {
+func formatGoal(d time.Duration) string {
 	if d == 0 {
 		return "-"
 	}
-	return "≤ " + inMilliseconds(d)
+	return "≤ " + formatMillis(d)
 }
 
-func inMilliseconds(d time.Duration) string {
+func formatMillis(d time.Duration) string {
 	ms := float64(d) / float64(time.Millisecond)
 	if ms < 100 {
 		return fmt.Sprintf("%.1f", ms)

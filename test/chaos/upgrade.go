@@ -18,7 +18,7 @@ import (
 // release is a line of RELEASES.
 type release struct{ version, commit string }
 
-func releases() ([]release, error) {
+func readReleases() ([]release, error) {
 	text, err := os.ReadFile("RELEASES")
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func releases() ([]release, error) {
 
 // upgradeAll takes a region from each release to the present binary.
 func upgradeAll(ctx context.Context, s settings) error {
-	list, err := releases()
+	list, err := readReleases()
 	if err != nil {
 		return err
 	}
@@ -52,8 +52,8 @@ func upgradeAll(ctx context.Context, s settings) error {
 	return nil
 }
 
-// build makes the binary of a released commit.
-func build(ctx context.Context, from release, dir string) (string, error) {
+// buildRelease makes the binary of a released commit.
+func buildRelease(ctx context.Context, from release, dir string) (string, error) {
 	source, binary := filepath.Join(dir, "source"), filepath.Join(dir, "domicile-"+from.version)
 	if err := os.MkdirAll(source, 0o700); err != nil {
 		return "", err
@@ -68,18 +68,18 @@ func build(ctx context.Context, from release, dir string) (string, error) {
 
 // step is one thing that a run shows, in order.
 type step struct {
-	name string
-	do   func(context.Context) error
-	when when
+	name      string
+	do        func(context.Context) error
+	condition stepCondition
 }
 
-// when says of which releases a step is shown.
-type when int
+// stepCondition says of which releases a step is shown.
+type stepCondition int
 
 const (
-	always    when = iota
-	ifOlder        // of a lower level than the present one
-	ifOfLevel      // of the present level
+	always       stepCondition = iota
+	ifLowerLevel               // of a lower level than the present one
+	ifSameLevel                // of the present level
 )
 
 // The clients of a region that is upgraded, and how long each writer rests.
@@ -92,16 +92,16 @@ const (
 // took: that is for each release's own strikes.
 func upgrade(ctx context.Context, s settings, from release, dir string) error {
 	fmt.Printf("%s → present\n", from.version)
-	old, err := build(ctx, from, dir)
+	old, err := buildRelease(ctx, from, dir)
 	if err != nil {
 		return err
 	}
-	people, err := openPeople()
+	users, err := newSignInFixture()
 	if err != nil {
 		return err
 	}
-	defer people.close()
-	r, err := region.Start(ctx, region.Options{Binary: old, Dir: filepath.Join(dir, "region"), Configure: people.configure, Launcher: withCPUs})
+	defer users.close()
+	r, err := region.Start(ctx, region.Options{Binary: old, Dir: filepath.Join(dir, "region"), Configure: users.configure, Launcher: withCPUs})
 	if err != nil {
 		return err
 	}
@@ -110,24 +110,24 @@ func upgrade(ctx context.Context, s settings, from release, dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := people.found(ctx, r, organization); err != nil {
+	if err := users.setUp(ctx, r, organization); err != nil {
 		return err
 	}
-	clients, err := newSide(r, dir)
+	clients, err := newTestCluster(r, dir)
 	if err != nil {
 		return err
 	}
-	loading, stop := context.WithCancel(ctx)
+	loadCtx, stop := context.WithCancel(ctx)
 	defer clients.running.Wait()
 	defer stop()
-	if err := clients.found(loading); err != nil {
+	if err := clients.setUp(loadCtx); err != nil {
 		return err
 	}
-	if err := clients.load(loading, upgradeWriters, upgradeReaders, upgradeThink, s.seed); err != nil {
+	if err := clients.startClients(loadCtx, upgradeWriters, upgradeReaders, upgradeThink, s.seed); err != nil {
 		return err
 	}
-	for _, p := range clients.places {
-		p.strike(vanishes)
+	for _, tn := range clients.nodes {
+		tn.beginFault(faultCrash)
 	}
 	leader, err := clients.leader(ctx)
 	if err != nil {
@@ -138,22 +138,22 @@ func upgrade(ctx context.Context, s settings, from release, dir string) error {
 		return err
 	}
 	writes := 0
-	for _, step := range upgradeSteps(clients, people, leader, old, s.binary, before.Level) {
-		if older := before.Level < command.MaxLevel; step.when == ifOlder && !older || step.when == ifOfLevel && older {
+	for _, step := range upgradeSteps(clients, users, leader, old, s.binary, before.Level) {
+		if older := before.Level < command.MaxLevel; step.condition == ifLowerLevel && !older || step.condition == ifSameLevel && older {
 			continue
 		}
 		began := time.Now()
-		err := errors.Join(people.regroup(ctx), step.do(ctx), people.look(ctx))
-		seen := clients.score.turn()
-		if writes += len(seen.acks); seen.faults > 0 {
-			err = errors.Join(err, fmt.Errorf("%d broken promises: %s", seen.faults, strings.Join(seen.examples, "\n")))
+		err := errors.Join(users.changeGroups(ctx), step.do(ctx), users.checkAllClaims(ctx))
+		result := clients.recorder.takeStats()
+		if writes += len(result.acks); result.violations > 0 {
+			err = errors.Join(err, fmt.Errorf("%d broken promises: %s", result.violations, strings.Join(result.examples, "\n")))
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
 		fmt.Printf("  ok  %-68s %6.1f s\n", step.name, time.Since(began).Seconds())
 	}
-	fmt.Printf("      %d writes; %d times an application heard what it did before\n", writes, people.heard)
+	fmt.Printf("      %d writes; %d times an application heard what it did before\n", writes, users.verified)
 	return nil
 }
 
@@ -163,51 +163,51 @@ func withCPUs(node int) []string {
 }
 
 // upgradeSteps are what an upgrade shows, in order. The leader comes last.
-func upgradeSteps(clients *side, people *people, leader *place, old, present string, level uint64) []step {
-	r, followers := clients.region, clients.others(leader)
-	roll := func(p *place, binary string) func(context.Context) error {
+func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, old, current string, level uint64) []step {
+	r, followers := clients.region, clients.nodesExcept(leader)
+	restartWith := func(tn *testNode, binary string) func(context.Context) error {
 		return func(ctx context.Context) error {
-			if err := p.node.Stop(); err != nil {
+			if err := tn.node.Stop(); err != nil {
 				return err
 			}
-			p.node.Use(binary)
-			return errors.Join(p.start(), clients.settle(ctx))
+			tn.node.SetBinary(binary)
+			return errors.Join(tn.start(), clients.awaitHealthy(ctx))
 		}
 	}
 	audit := func(ctx context.Context) error { clients.audit(ctx); return ctx.Err() }
-	early := http.StatusNoContent // of what came with level 6; level 7 brought nothing that can be asked for
+	earlyStatus := http.StatusNoContent // of what came with level 6; level 7 brought nothing that can be asked for
 	if level < command.SixthLevel {
-		early = http.StatusServiceUnavailable
+		earlyStatus = http.StatusServiceUnavailable
 	}
 	return []step{
-		{"clients are at work", func(ctx context.Context) error { return rest(ctx, 2*time.Second) }, always},
-		{"the first follower comes to the new release", roll(followers[0], present), always},
+		{"clients are at work", func(ctx context.Context) error { return sleep(ctx, 2*time.Second) }, always},
+		{"the first follower comes to the new release", restartWith(followers[0], current), always},
 		{"what a newer level brings waits for it", func(ctx context.Context) error {
-			return endQuiet(ctx, r, followers[0].node, early)
-		}, ifOlder},
+			return endQuiet(ctx, r, followers[0].node, earlyStatus)
+		}, ifLowerLevel},
 		{"it goes back to the old one, and comes again", func(ctx context.Context) error {
-			return errors.Join(roll(followers[0], old)(ctx), roll(followers[0], present)(ctx))
+			return errors.Join(restartWith(followers[0], old)(ctx), restartWith(followers[0], current)(ctx))
 		}, always},
-		{"the second follower comes", roll(followers[1], present), always},
-		{"the region is still of the old level", func(ctx context.Context) error { return r.AwaitLevel(ctx, level) }, ifOlder},
-		{"the leader comes", roll(leader, present), always},
+		{"the second follower comes", restartWith(followers[1], current), always},
+		{"the region is still of the old level", func(ctx context.Context) error { return r.AwaitLevel(ctx, level) }, ifLowerLevel},
+		{"the leader comes", restartWith(leader, current), always},
 		{"the region has the present level", func(ctx context.Context) error { return r.AwaitLevel(ctx, command.MaxLevel) }, always},
 		{"what its level can do is done", func(ctx context.Context) error {
-			return errors.Join(endQuiet(ctx, r, r.Nodes[0], http.StatusNoContent), people.enter(ctx))
+			return errors.Join(endQuiet(ctx, r, r.Nodes[0], http.StatusNoContent), users.signInAll(ctx))
 		}, always},
 		{"the nodes compare their full state, and find it equal", r.AwaitComparison, always},
 		{"every acknowledged write is on every node, once, and the nodes agree", audit, always},
 		{"a restart of all nodes keeps it so", func(ctx context.Context) error {
-			err := killAll(ctx, &trial{side: clients})
-			for _, p := range clients.places {
-				err = errors.Join(err, p.start())
+			err := killAll(ctx, &trial{cluster: clients})
+			for _, tn := range clients.nodes {
+				err = errors.Join(err, tn.start())
 			}
-			return errors.Join(err, clients.settle(ctx), audit(ctx))
+			return errors.Join(err, clients.awaitHealthy(ctx), audit(ctx))
 		}, always},
-		{"the old release refuses the new data", func(ctx context.Context) error { return refusesData(ctx, r.Nodes[0], old) }, ifOlder},
+		{"the old release refuses the new data", func(ctx context.Context) error { return checkRejectsData(ctx, r.Nodes[0], old) }, ifLowerLevel},
 		{"the old release runs on the new data", func(ctx context.Context) error {
-			return errors.Join(roll(clients.places[0], old)(ctx), audit(ctx))
-		}, ifOfLevel},
+			return errors.Join(restartWith(clients.nodes[0], old)(ctx), audit(ctx))
+		}, ifSameLevel},
 	}
 }
 
@@ -223,12 +223,12 @@ func endQuiet(ctx context.Context, r *region.Region, node *region.Node, want int
 	return nil
 }
 
-// refusesData wants a binary that will not run on a node's data, and says why.
-func refusesData(ctx context.Context, node *region.Node, old string) error {
+// checkRejectsData wants a binary that will not run on a node's data, and says why.
+func checkRejectsData(ctx context.Context, node *region.Node, old string) error {
 	if err := node.Stop(); err != nil {
 		return err
 	}
-	node.Use(old)
+	node.SetBinary(old)
 	if err := node.Start(); err != nil {
 		return err
 	}

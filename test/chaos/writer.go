@@ -13,59 +13,59 @@ import (
 
 // writer changes what it owns. It follows the balancer and repeats every write until it is acknowledged.
 type writer struct {
-	side   *side
-	book   *book
-	name   string
-	home   int
-	think  time.Duration
-	rng    *rand.Rand
-	client *client
-	counts bool // and does nothing else
+	cluster      *testCluster
+	org          *orgModel
+	name         string
+	home         int
+	think        time.Duration
+	rng          *rand.Rand
+	client       *client
+	countersOnly bool // and does nothing else
 
-	counters []*counter
-	links    []*link
-	lives    []*life // that are there
+	counters    []*counter
+	memberships []*membership
+	lifecycles  []*lifecycle // that are there
 }
 
 // What a writer owns, and how many of those it creates it keeps at a time.
 const (
-	ownCounters = 4
-	ownLinks    = 4
-	ownLives    = 20
+	countersPerWriter    = 4
+	membershipsPerWriter = 4
+	usersPerWriter       = 20
 )
 
-// giveUp is how long a write is repeated before that is a fault of the product.
-const giveUp = time.Minute
+// writeTimeout is how long a write is repeated before that is a fault of the product.
+const writeTimeout = time.Minute
 
 // newWriter makes the writer and what it owns, while nothing is struck yet.
-func newWriter(s *side, i int, think time.Duration, seed uint64) (*writer, error) {
-	b := s.books[i%len(s.books)]
+func newWriter(tc *testCluster, i int, think time.Duration, seed uint64) (*writer, error) {
+	org := tc.orgs[i%len(tc.orgs)]
 	w := &writer{
-		side: s, book: b, name: fmt.Sprintf("%s-w%d", s.region.ID, i), home: i % len(s.places), think: think,
-		rng: random(seed, "writer-"+s.region.ID, i), client: newClient(s.places, b.token), counts: i%2 == 1,
+		cluster: tc, org: org, name: fmt.Sprintf("%s-w%d", tc.region.ID, i), home: i % len(tc.nodes), think: think,
+		rng: newRand(seed, "writer-"+tc.region.ID, i), client: newClient(tc.nodes, org.token), countersOnly: i%2 == 1,
 	}
-	for n := range ownCounters {
+	for n := range countersPerWriter {
 		c := &counter{userName: fmt.Sprintf("%s-counter-%d@chaos.example", w.name, n)}
 		var err error
-		if c.id, err = w.make("/Users", map[string]any{
+		if c.id, err = w.createResource("/Users", map[string]any{
 			"schemas": []string{schemaUser}, "userName": c.userName, "externalId": c.userName, "displayName": "0",
 		}); err != nil {
 			return nil, err
 		}
 		w.counters = append(w.counters, c)
 	}
-	for n := range ownLinks {
-		w.links = append(w.links, &link{member: w.counters[n%ownCounters].id})
+	for n := range membershipsPerWriter {
+		w.memberships = append(w.memberships, &membership{member: w.counters[n%countersPerWriter].id})
 	}
-	if b.group == "" {
+	if org.group == "" {
 		var err error
 		group := map[string]any{"schemas": []string{schemaGroup}, "displayName": groupName}
-		if b.group, err = w.make("/Groups", group); err != nil {
+		if org.group, err = w.createResource("/Groups", group); err != nil {
 			return nil, err
 		}
 	}
-	b.counters = append(b.counters, w.counters...)
-	b.links = append(b.links, w.links...)
+	org.counters = append(org.counters, w.counters...)
+	org.memberships = append(org.memberships, w.memberships...)
 	return w, nil
 }
 
@@ -78,16 +78,16 @@ const (
 	schemaPatch = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
 )
 
-// make creates a resource before the run and returns its id.
-func (w *writer) make(path string, resource map[string]any) (string, error) {
-	a := w.client.do(w.home, http.MethodPost, w.path(path), encode(resource))
-	if a.status != http.StatusCreated {
-		return "", fmt.Errorf("create %s: %s %d: %s %w", path, a.outcome, a.status, a.body, a.err)
+// createResource creates a resource before the run and returns its id.
+func (w *writer) createResource(path string, resource map[string]any) (string, error) {
+	resp := w.client.do(w.home, http.MethodPost, w.path(path), encode(resource))
+	if resp.status != http.StatusCreated {
+		return "", fmt.Errorf("create %s: %s %d: %s %w", path, resp.outcome, resp.status, resp.body, resp.err)
 	}
-	return idOf(a.body)
+	return decodeID(resp.body)
 }
 
-func (w *writer) path(path string) string { return "/scim/v2/" + w.book.organization + path }
+func (w *writer) path(path string) string { return "/scim/v2/" + w.org.id + path }
 
 func encode(v any) []byte {
 	raw, err := json.Marshal(v)
@@ -97,7 +97,7 @@ func encode(v any) []byte {
 	return raw
 }
 
-func idOf(body []byte) (string, error) {
+func decodeID(body []byte) (string, error) {
 	var resource struct {
 		ID string `json:"id"`
 	}
@@ -113,10 +113,10 @@ func idOf(body []byte) (string, error) {
 func (w *writer) run(ctx context.Context) {
 	defer w.client.close()
 	for ctx.Err() == nil {
-		w.side.gate.RLock()
+		w.cluster.gate.RLock()
 		w.step(ctx)
-		w.side.gate.RUnlock()
-		if rest(ctx, w.think) != nil {
+		w.cluster.gate.RUnlock()
+		if sleep(ctx, w.think) != nil {
 			return
 		}
 	}
@@ -125,81 +125,81 @@ func (w *writer) run(ctx context.Context) {
 // step is one write of the mix: half counters, a quarter memberships, a quarter lives. Every second writer only counts, because an
 // answer that takes an access away waits for a node that fell silent, and the gap is about the region.
 func (w *writer) step(ctx context.Context) {
-	switch dice := w.rng.IntN(100); {
-	case dice < 50 || w.counts:
-		w.count(ctx, w.counters[w.rng.IntN(len(w.counters))])
-	case dice < 75:
-		w.toggle(ctx, w.links[w.rng.IntN(len(w.links))])
-	case len(w.lives) < ownLives || dice < 80:
-		w.create(ctx)
+	switch roll := w.rng.IntN(100); {
+	case roll < 50 || w.countersOnly:
+		w.increment(ctx, w.counters[w.rng.IntN(len(w.counters))])
+	case roll < 75:
+		w.toggleMembership(ctx, w.memberships[w.rng.IntN(len(w.memberships))])
+	case len(w.lifecycles) < usersPerWriter || roll < 80:
+		w.createUser(ctx)
 	default:
-		w.end(ctx)
+		w.deleteUser(ctx)
 	}
 }
 
-func (w *writer) count(ctx context.Context, c *counter) {
+func (w *writer) increment(ctx context.Context, c *counter) {
 	version := c.attempt()
-	w.change(ctx, write{
+	w.sendAndAck(ctx, write{
 		kind: "count", key: c.userName, version: version, register: &c.register,
 		method: http.MethodPatch, path: "/Users/" + c.id,
-		body: patch(map[string]any{"op": "replace", "path": "displayName", "value": strconv.FormatInt(version, 10)}),
+		body: encodePatch(map[string]any{"op": "replace", "path": "displayName", "value": strconv.FormatInt(version, 10)}),
 	})
 }
 
-func (w *writer) toggle(ctx context.Context, l *link) {
-	version := l.attempt()
-	operation := map[string]any{"op": "add", "path": "members", "value": []any{map[string]any{"value": l.member}}}
+func (w *writer) toggleMembership(ctx context.Context, m *membership) {
+	version := m.attempt()
+	operation := map[string]any{"op": "add", "path": "members", "value": []any{map[string]any{"value": m.member}}}
 	if version%2 == 0 {
-		operation = map[string]any{"op": "remove", "path": fmt.Sprintf("members[value eq %q]", l.member)}
+		operation = map[string]any{"op": "remove", "path": fmt.Sprintf("members[value eq %q]", m.member)}
 	}
-	w.change(ctx, write{
-		kind: "toggle", key: l.member, version: version, register: &l.register,
-		method: http.MethodPatch, path: "/Groups/" + w.book.group, body: patch(operation),
+	w.sendAndAck(ctx, write{
+		kind: "toggle", key: m.member, version: version, register: &m.register,
+		method: http.MethodPatch, path: "/Groups/" + w.org.group, body: encodePatch(operation),
 	})
 }
 
-func patch(operation map[string]any) []byte {
+func encodePatch(operation map[string]any) []byte {
 	return encode(map[string]any{"schemas": []string{schemaPatch}, "Operations": []any{operation}})
 }
 
-// create begins a life. A conflict means that it was there, but only if an earlier try may have made it.
-func (w *writer) create(ctx context.Context) {
-	l := w.book.begin(w.name)
-	a, ok := w.settle(ctx, write{
+// createUser begins a life. A conflict means that it was there, but only if an earlier try may have made it.
+func (w *writer) createUser(ctx context.Context) {
+	l := w.org.newLifecycle(w.name)
+	resp, ok := w.sendWithRetry(ctx, write{
 		kind: "create", key: l.userName, version: l.attempt(), method: http.MethodPost, path: "/Users",
 		body: encode(map[string]any{
 			"schemas": []string{schemaUser}, "userName": l.userName, "externalId": l.externalID, "active": true,
 		}),
-		afterDoubt: http.StatusConflict,
+		retryStatus: http.StatusConflict,
 	})
 	if !ok {
 		return
 	}
-	id, err := idOf(a.body)
-	if a.status == http.StatusConflict {
-		id, err = w.find(ctx, l.userName)
+	id, err := decodeID(resp.body)
+	if resp.status == http.StatusConflict {
+		id, err = w.findUserID(ctx, l.userName)
 	}
 	if ctx.Err() != nil {
 		return
 	}
 	if err != nil {
-		w.side.score.fault("%s created %s and does not find it: %v", w.name, l.userName, err)
+		w.cluster.recorder.violationf("%s created %s and does not find it: %v", w.name, l.userName, err)
 		return
 	}
-	l.born(id)
-	w.lives = append(w.lives, l)
+	l.ackCreate(id)
+	w.lifecycles = append(w.lifecycles, l)
 }
 
-// find returns the id of a user whose creation was answered with a conflict.
-func (w *writer) find(ctx context.Context, userName string) (string, error) {
-	a, ok := w.settle(ctx, write{
+// findUserID returns the id of a user whose creation was answered with a conflict.
+func (w *writer) findUserID(ctx context.Context, userName string) (string, error) {
+	resp, ok := w.sendWithRetry(ctx, write{
 		kind: "find", key: userName, method: http.MethodGet,
 		path: "/Users?filter=" + url.QueryEscape(fmt.Sprintf("userName eq %q", userName)),
 	})
 	if !ok {
 		return "", fmt.Errorf("no answer")
 	}
-	users, _, err := decodeList(a.body)
+	users, _, err := decodeList(resp.body)
 	if err != nil {
 		return "", err
 	}
@@ -209,15 +209,15 @@ func (w *writer) find(ctx context.Context, userName string) (string, error) {
 	return users[0].ID, nil
 }
 
-// end deletes one of the lives. Not found means that it is gone, but only if an earlier try may have deleted it.
-func (w *writer) end(ctx context.Context) {
-	n := w.rng.IntN(len(w.lives))
-	l := w.lives[n]
-	w.lives[n] = w.lives[len(w.lives)-1]
-	w.lives = w.lives[:len(w.lives)-1]
-	w.change(ctx, write{
+// deleteUser deletes one of the lives. Not found means that it is gone, but only if an earlier try may have deleted it.
+func (w *writer) deleteUser(ctx context.Context) {
+	n := w.rng.IntN(len(w.lifecycles))
+	l := w.lifecycles[n]
+	w.lifecycles[n] = w.lifecycles[len(w.lifecycles)-1]
+	w.lifecycles = w.lifecycles[:len(w.lifecycles)-1]
+	w.sendAndAck(ctx, write{
 		kind: "delete", key: l.userName, version: l.attempt(), register: &l.register,
-		method: http.MethodDelete, path: "/Users/" + l.identity(), afterDoubt: http.StatusNotFound,
+		method: http.MethodDelete, path: "/Users/" + l.userID(), retryStatus: http.StatusNotFound,
 	})
 }
 
@@ -228,46 +228,46 @@ type write struct {
 	register     *register
 	method, path string
 	body         []byte
-	afterDoubt   int // a status that acknowledges once an earlier try may have been applied; 0: none
+	retryStatus  int // a status that acknowledges once an earlier try may have been applied; 0: none
 }
 
-func (w *writer) change(ctx context.Context, wr write) {
-	if _, ok := w.settle(ctx, wr); ok {
+func (w *writer) sendAndAck(ctx context.Context, wr write) {
+	if _, ok := w.sendWithRetry(ctx, wr); ok {
 		wr.register.ack(wr.version)
 	}
 }
 
-// settle repeats a write, wherever the balancer leads, until it is acknowledged.
-func (w *writer) settle(ctx context.Context, wr write) (answer, bool) {
-	doubt := false
-	first := time.Now()
-	for try := 0; ; try++ {
-		node := w.side.route(w.home, try)
+// sendWithRetry repeats a write, wherever the balancer leads, until it is acknowledged.
+func (w *writer) sendWithRetry(ctx context.Context, wr write) (response, bool) {
+	maybeApplied := false
+	start := time.Now()
+	for attempt := 0; ; attempt++ {
+		node := w.cluster.route(w.home, attempt)
 		began := time.Now()
-		a := w.client.do(node, wr.method, w.path(wr.path), wr.body)
-		good := a.status/100 == 2 || doubt && a.status == wr.afterDoubt
-		w.side.score.record(op{
-			client: w.name, kind: wr.kind, key: wr.key, version: wr.version, place: w.side.places[node],
-			began: began, ended: time.Now(), answer: a, good: good,
+		resp := w.client.do(node, wr.method, w.path(wr.path), wr.body)
+		expected := resp.status/100 == 2 || maybeApplied && resp.status == wr.retryStatus
+		w.cluster.recorder.record(op{
+			client: w.name, kind: wr.kind, key: wr.key, version: wr.version, target: w.cluster.nodes[node],
+			began: began, ended: time.Now(), response: resp, expected: expected,
 		})
-		switch a.outcome {
-		case answered:
-			return a, good
-		case refused:
-			doubt = true
-			if rest(ctx, min(a.retryAfter, time.Second)) != nil {
-				return a, false
+		switch resp.outcome {
+		case outcomeResponded:
+			return resp, expected
+		case outcomeUnavailable:
+			maybeApplied = true
+			if sleep(ctx, min(resp.retryAfter, time.Second)) != nil {
+				return resp, false
 			}
-		case lost:
-			doubt = true
-		case unreached:
-			if rest(ctx, 5*time.Millisecond) != nil {
-				return a, false
+		case outcomeLost:
+			maybeApplied = true
+		case outcomeUnreachable:
+			if sleep(ctx, 5*time.Millisecond) != nil {
+				return resp, false
 			}
 		}
-		if time.Since(first) > giveUp {
-			w.side.score.fault("%s %s of %s was not acknowledged in %s", w.name, wr.kind, wr.key, giveUp)
-			return a, false
+		if time.Since(start) > writeTimeout {
+			w.cluster.recorder.violationf("%s %s of %s was not acknowledged in %s", w.name, wr.kind, wr.key, writeTimeout)
+			return resp, false
 		}
 	}
 }

@@ -15,24 +15,24 @@ import (
 
 // Scripts for what the manual describes without giving the commands, or advises against.
 const (
-	stop = "helm " + upgrade + "replicas=0 --wait\nkubectl wait --for=delete --timeout=2m pod/us-{0,1,2}\n"
+	stopRegion = "helm " + upgrade + "replicas=0 --wait\nkubectl wait --for=delete --timeout=2m pod/us-{0,1,2}\n"
 
 	// stopAfterRestore finds the restore, which is the revision before the one that started the region.
-	stopAfterRestore  = "restore=$(($(helm get all us --template '{{.Release.Version}}') - 1))\n" + stop
+	stopAfterRestore  = "restore=$(($(helm get all us --template '{{.Release.Version}}') - 1))\n" + stopRegion
 	rollBackToRestore = "helm rollback us $restore --wait --wait-for-jobs"
 
-	recoverInPlace = stop + `kubectl delete pvc/data-us-{1,2}
+	recoverInPlace = stopRegion + `kubectl delete pvc/data-us-{1,2}
 		helm ` + upgrade + `restore.survivor=us-0 --wait --wait-for-jobs
 		helm ` + upgrade + `restore.survivor=,replicas=3 --wait
 		domicile quiet end --yes`
 
-	restoreMissingFile = "domicile backup now\n" + stop + `kubectl delete pvc/data-us-{0,1,2}
+	restoreMissingFile = "domicile backup now\n" + stopRegion + `kubectl delete pvc/data-us-{0,1,2}
 		helm ` + upgrade + `restore.file=/mnt/backups/missing --wait --wait-for-jobs`
 )
 
 // createBackupClaim creates the shared volume that values/backups.yaml names. It has the labels of the nodes' claims, and
 // the manual's commands must still not delete it.
-func (s *story) createBackupClaim(ctx context.Context) error {
+func (s *scenario) createBackupClaim(ctx context.Context) error {
 	var node claim
 	if err := s.kube.get(ctx, core+"/"+claims+"/data-us-0", &node); err != nil {
 		return err
@@ -47,20 +47,20 @@ func (s *story) createBackupClaim(ctx context.Context) error {
 }
 
 // loseAllVolumes takes a backup, deletes all volumes, and waits until the new pods have refused to create an empty region.
-func (s *story) loseAllVolumes(ctx context.Context) error {
-	if err := s.shell(ctx, "domicile backup now; kubectl delete pvc/data-us-{0,1,2} pod/us-{0,1,2}"); err != nil {
+func (s *scenario) loseAllVolumes(ctx context.Context) error {
+	if err := s.runScript(ctx, "domicile backup now; kubectl delete pvc/data-us-{0,1,2} pod/us-{0,1,2}"); err != nil {
 		return err
 	}
-	return await(ctx, func() (err error) {
+	return retry(ctx, func() (err error) {
 		for n := range 3 {
-			err = errors.Join(err, s.wantOps(ctx, fmt.Sprint("us-", n), "/readyz", "has backups of an earlier region"))
+			err = errors.Join(err, s.checkOpsResponse(ctx, fmt.Sprint("us-", n), "/readyz", "has backups of an earlier region"))
 		}
 		return err
 	})
 }
 
-// wantOps returns an error unless a path of a pod's operations port has a text.
-func (s *story) wantOps(ctx context.Context, pod, path, text string) error {
+// checkOpsResponse returns an error unless a path of a pod's operations port has a text.
+func (s *scenario) checkOpsResponse(ctx context.Context, pod, path, text string) error {
 	var found struct{ Status struct{ PodIP string } }
 	if err := s.kube.get(ctx, core+"/pods/"+pod, &found); err != nil || found.Status.PodIP == "" {
 		return errors.Join(fmt.Errorf("%s has no address", pod), err)
@@ -72,19 +72,19 @@ func (s *story) wantOps(ctx context.Context, pod, path, text string) error {
 	return err
 }
 
-// wantMemoryLimit checks that the runtime got 95 % of the default limit of 4 GiB.
-func (s *story) wantMemoryLimit(ctx context.Context) error {
-	return s.wantOps(ctx, "us-0", "/metrics", "go_gc_gomemlimit_bytes 4.096e+09")
+// checkMemoryLimit checks that the runtime got 95 % of the default limit of 4 GiB.
+func (s *scenario) checkMemoryLimit(ctx context.Context) error {
+	return s.checkOpsResponse(ctx, "us-0", "/metrics", "go_gc_gomemlimit_bytes 4.096e+09")
 }
 
-// wantRemovableUser checks that OpenShift's values remove the user and the groups from a release that has set them.
-func (s *story) wantRemovableUser(ctx context.Context) error {
-	return s.shell(ctx, `helm upgrade us deploy/chart --reuse-values -f test/chart/values/openshift.yaml --dry-run=server |
+// checkOpenShiftValues checks that OpenShift's values remove the user and the groups from a release that has set them.
+func (s *scenario) checkOpenShiftValues(ctx context.Context) error {
+	return s.runScript(ctx, `helm upgrade us deploy/chart --reuse-values -f test/chart/values/openshift.yaml --dry-run=server |
 		grep -F 'securityContext: {"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile"'`)
 }
 
-// wantKeptVolume checks that Kubernetes keeps the former volume of us-1, with its data.
-func (s *story) wantKeptVolume(ctx context.Context) error {
+// checkVolumeRetained checks that Kubernetes keeps the former volume of us-1, with its data.
+func (s *scenario) checkVolumeRetained(ctx context.Context) error {
 	var list struct {
 		Items []struct {
 			Metadata metadata

@@ -12,14 +12,14 @@ import (
 
 const publicHost = "us.domicile.example"
 
-// makeKeys makes the Secrets that the manual asks for, and a client that trusts the public certificate.
-func (s *story) makeKeys(ctx context.Context) (faults error) {
+// createSecrets makes the Secrets that the manual asks for, and a client that trusts the public certificate.
+func (s *scenario) createSecrets(ctx context.Context) (errs error) {
 	pki := func(dir string, args ...string) {
-		faults = errors.Join(faults, execute(ctx, s.binary, append(append([]string{"pki"}, args...), "--dir", filepath.Join(s.dir, dir))...))
+		errs = errors.Join(errs, execute(ctx, s.binary, append(append([]string{"pki"}, args...), "--dir", filepath.Join(s.dir, dir))...))
 	}
 	read := func(file string) []byte {
 		content, err := os.ReadFile(filepath.Join(s.dir, file))
-		faults = errors.Join(faults, err)
+		errs = errors.Join(errs, err)
 		return content
 	}
 	s.operator = rand.Text()
@@ -37,11 +37,11 @@ func (s *story) makeKeys(ctx context.Context) (faults error) {
 		"us-tls":   {"tls.crt": read("web/public.pem"), "tls.key": read("web/public.key")},
 		"too-much": {"ca.key": []byte("a key")},
 	} {
-		faults = errors.Join(faults, s.kube.post(ctx, core+"/secrets", object{"metadata": object{"name": name}, "data": data}))
+		errs = errors.Join(errs, s.kube.post(ctx, core+"/secrets", object{"metadata": object{"name": name}, "data": data}))
 	}
 	var err error
-	s.client, err = trusting(filepath.Join(s.dir, "web", "ca.pem"), publicHost)
+	s.client, err = newTLSClient(filepath.Join(s.dir, "web", "ca.pem"), publicHost)
 	// Each request is balanced anew, and Go repeats none.
 	s.client.Transport.(*http.Transport).DisableKeepAlives = true
-	return errors.Join(faults, err)
+	return errors.Join(errs, err)
 }

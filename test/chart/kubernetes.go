@@ -23,12 +23,12 @@ const (
 	apiServer  = "127.0.0.1:6443"
 	apiService = "10.96.0.1" // where pods find it
 
-	etcdLine      = "etcd --data-dir=etcd --listen-client-urls=http://127.0.0.1:2379 --advertise-client-urls=http://127.0.0.1:2379"
-	apiServerLine = `kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address=127.0.0.1 --advertise-address=127.0.0.1
+	etcdCommand      = "etcd --data-dir=etcd --listen-client-urls=http://127.0.0.1:2379 --advertise-client-urls=http://127.0.0.1:2379"
+	apiServerCommand = `kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address=127.0.0.1 --advertise-address=127.0.0.1
 		--cert-dir=. --endpoint-reconciler-type=none --service-cluster-ip-range=10.96.0.0/16 --authorization-mode=RBAC
 		--token-auth-file=tokens.csv --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key
 		--service-account-issuer=https://` + apiServer
-	controllersLine = `kube-controller-manager --kubeconfig=kubeconfig --leader-elect=false --secure-port=0 --root-ca-file=apiserver.crt
+	controllersCommand = `kube-controller-manager --kubeconfig=kubeconfig --leader-elect=false --secure-port=0 --root-ca-file=apiserver.crt
 		--controllers=statefulset,job,endpointslice,disruption,garbagecollector,pvc-protection,persistentvolume-binder,serviceaccount,root-ca-cert-publisher`
 
 	kubeconfig = `
@@ -50,12 +50,12 @@ func startKubernetes(ctx context.Context, dir string) (kubernetes, error) {
 		os.WriteFile(filepath.Join(dir, "accounts.key"), []byte(key.Reveal()), 0o600),
 		os.WriteFile(filepath.Join(dir, "tokens.csv"), []byte(k.Token+",admin,1,system:masters\n"), 0o600),
 		os.WriteFile(filepath.Join(dir, "kubeconfig"), fmt.Appendf(nil, kubeconfig, apiServer, k.Token, namespace), 0o600),
-		daemon(dir, etcdLine), daemon(dir, apiServerLine))
+		startDaemon(dir, etcdCommand), startDaemon(dir, apiServerCommand))
 	if err != nil {
 		return k, err
 	}
-	err = await(ctx, func() (err error) {
-		if k.Client, err = trusting(filepath.Join(dir, "apiserver.crt"), ""); err != nil {
+	err = retry(ctx, func() (err error) {
+		if k.Client, err = newTLSClient(filepath.Join(dir, "apiserver.crt"), ""); err != nil {
 			return err
 		}
 		return k.get(ctx, "/readyz", nil)
@@ -64,20 +64,20 @@ func startKubernetes(ctx context.Context, dir string) (kubernetes, error) {
 		return k, fmt.Errorf("start the API server: %w", err)
 	}
 	restricted := object{"metadata": object{"name": namespace, "labels": object{"pod-security.kubernetes.io/enforce": "restricted"}}}
-	err = errors.Join(daemon(dir, controllersLine), k.post(ctx, "/api/v1/namespaces", restricted),
+	err = errors.Join(startDaemon(dir, controllersCommand), k.post(ctx, "/api/v1/namespaces", restricted),
 		forward(ctx, apiService, 443, func() string { return apiServer }))
 	if err != nil {
 		return k, err
 	}
-	return k, await(ctx, func() error { return k.get(ctx, core+"/serviceaccounts/default", nil) })
+	return k, retry(ctx, func() error { return k.get(ctx, core+"/serviceaccounts/default", nil) })
 }
 
-// daemon starts a program that ends with the run's namespaces.
-func daemon(dir, line string) error {
-	words := strings.Fields(line)
-	cmd := exec.Command(words[0], words[1:]...)
+// startDaemon starts a program that ends with the run's namespaces.
+func startDaemon(dir, line string) error {
+	args := strings.Fields(line)
+	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = dir
-	return startLogged(cmd, filepath.Join(dir, words[0]+".log"))
+	return startLogged(cmd, filepath.Join(dir, args[0]+".log"))
 }
 
 func startLogged(cmd *exec.Cmd, file string) error {
@@ -90,7 +90,7 @@ func startLogged(cmd *exec.Cmd, file string) error {
 	return cmd.Start()
 }
 
-func trusting(caFile, serverName string) (*http.Client, error) {
+func newTLSClient(caFile, serverName string) (*http.Client, error) {
 	ca, err := os.ReadFile(caFile)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca)
@@ -99,19 +99,19 @@ func trusting(caFile, serverName string) (*http.Client, error) {
 	return client, err
 }
 
-func (k kubernetes) get(ctx context.Context, path string, answer any) error {
-	return k.Do(ctx, http.MethodGet, path, nil, answer)
+func (k kubernetes) get(ctx context.Context, path string, result any) error {
+	return k.Do(ctx, http.MethodGet, path, nil, result)
 }
 
 func (k kubernetes) post(ctx context.Context, path string, body object) error {
 	return k.Do(ctx, http.MethodPost, path, body, nil)
 }
 
-// change merges a patch into an object, or deletes it. An object that is gone already is no error.
-func (k kubernetes) change(ctx context.Context, method, path string, patch any) error {
-	status, answer, err := region.Call(ctx, k.Client, method, k.Base+path, k.Token, "application/merge-patch+json", patch)
+// patchOrDelete merges a patch into an object, or deletes it. An object that is gone already is no error.
+func (k kubernetes) patchOrDelete(ctx context.Context, method, path string, patch any) error {
+	status, body, err := region.Call(ctx, k.Client, method, k.Base+path, k.Token, "application/merge-patch+json", patch)
 	if err == nil && status >= http.StatusMultipleChoices && status != http.StatusNotFound {
-		return fmt.Errorf("%s %s: status %d: %s", method, path, status, answer)
+		return fmt.Errorf("%s %s: status %d: %s", method, path, status, body)
 	}
 	return err
 }

@@ -32,10 +32,10 @@ func newMachine(ctx context.Context, kube kubernetes, binary, dir string, fail f
 
 // run starts the pods that appear, and tells those that are being deleted.
 func (m *machine) run(ctx context.Context) error {
-	deleters := make(map[string]context.CancelFunc) // by uid
+	cancels := make(map[string]context.CancelFunc) // by uid
 	for pause.For(ctx, 400*time.Millisecond) == nil {
 		var pods struct{ Items []pod }
-		hosts, err := m.services.follow(ctx)
+		hosts, err := m.services.refresh(ctx)
 		if err := errors.Join(err, m.kube.get(ctx, core+"/pods", &pods)); err != nil {
 			return err
 		}
@@ -45,14 +45,14 @@ func (m *machine) run(ctx context.Context) error {
 			if err := replaceFile(filepath.Join(root, "etc", "hosts"), hosts); err != nil {
 				return err
 			}
-			if deleters[uid] == nil {
-				var wanted context.Context
-				wanted, deleters[uid] = context.WithCancel(ctx)
-				process := &process{pod: p, machine: m, root: root, number: len(deleters)}
-				go func() { process.check(process.run(ctx, wanted)) }()
+			if cancels[uid] == nil {
+				var podCtx context.Context
+				podCtx, cancels[uid] = context.WithCancel(ctx)
+				process := &process{pod: p, machine: m, root: root, number: len(cancels)}
+				go func() { process.failOnError(process.run(ctx, podCtx)) }()
 			}
 			if p.Metadata.DeletionTimestamp != "" {
-				deleters[uid]()
+				cancels[uid]()
 			}
 		}
 	}

@@ -18,10 +18,10 @@ func main() {
 	binary := flag.String("binary", "bin/domicile", "the binary that the image would have")
 	flag.Parse()
 	var err error
-	if dir := os.Getenv(insideVariable); dir != "" {
+	if dir := os.Getenv(dirEnv); dir != "" {
 		err = run(*binary, dir)
 	} else {
-		err = enter()
+		err = runInNamespaces()
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "chart:", err)
@@ -29,23 +29,23 @@ func main() {
 	}
 }
 
-const insideVariable = "DOMICILE_CHART_DIR"
+const dirEnv = "DOMICILE_CHART_DIR"
 
-// enter runs this program again in namespaces, with which all its processes, mounts and addresses end.
-func enter() error {
+// runInNamespaces runs this program again in namespaces, with which all its processes, mounts and addresses end.
+func runInNamespaces() error {
 	dir, err := os.MkdirTemp("", "domicile-chart-")
 	if err != nil {
 		return err
 	}
 	cmd := exec.Command("/proc/self/exe", os.Args[1:]...)
 	// No more of the environment, which may name a real cluster.
-	cmd.Env = []string{insideVariable + "=" + dir, "HOME=" + dir, "KUBECONFIG=" + dir + "/kubeconfig", "PATH=" + os.Getenv("PATH")}
+	cmd.Env = []string{dirEnv + "=" + dir, "HOME=" + dir, "KUBECONFIG=" + dir + "/kubeconfig", "PATH=" + os.Getenv("PATH")}
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Pdeathsig: syscall.SIGKILL, Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS,
 	}
 	if os.Geteuid() != 0 {
-		cmd.Env = append(cmd.Env, oneUserVariable+"=1")
+		cmd.Env = append(cmd.Env, singleUserEnv+"=1")
 		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
 		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}
 		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}}
@@ -56,8 +56,8 @@ func enter() error {
 	return os.RemoveAll(dir)
 }
 
-// oneUserVariable is set in a user namespace, where pods cannot have a user of their own.
-const oneUserVariable = "DOMICILE_CHART_ONE_USER"
+// singleUserEnv is set in a user namespace, where pods cannot have a user of their own.
+const singleUserEnv = "DOMICILE_CHART_ONE_USER"
 
 func run(binary, dir string) error {
 	syscall.Umask(0o022)
@@ -67,7 +67,7 @@ func run(binary, dir string) error {
 	defer cancel()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	if err := openNetwork(ctx); err != nil {
+	if err := setUpNetwork(ctx); err != nil {
 		return err
 	}
 	kube, err := startKubernetes(ctx, dir)
@@ -79,7 +79,7 @@ func run(binary, dir string) error {
 		return err
 	}
 	go func() { fail(machine.run(ctx)) }()
-	s := &story{kube: kube, services: machine.services, binary: binary, dir: dir}
+	s := &scenario{kube: kube, services: machine.services, binary: binary, dir: dir}
 	if err = s.run(ctx); ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -94,10 +94,10 @@ func execute(ctx context.Context, name string, args ...string) error {
 	return nil
 }
 
-// await tries for up to two minutes.
-func await(ctx context.Context, try func() error) error {
-	for end := time.Now().Add(2 * time.Minute); ; {
-		if err := try(); err == nil || time.Now().After(end) || pause.For(ctx, 500*time.Millisecond) != nil {
+// retry tries for up to two minutes.
+func retry(ctx context.Context, try func() error) error {
+	for deadline := time.Now().Add(2 * time.Minute); ; {
+		if err := try(); err == nil || time.Now().After(deadline) || pause.For(ctx, 500*time.Millisecond) != nil {
 			return err
 		}
 	}

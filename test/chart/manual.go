@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// followManual runs all commands in a section of docs/kubernetes.md.
-func (s *story) followManual(ctx context.Context, heading string) error {
+// runManualSection runs all commands in a section of docs/kubernetes.md.
+func (s *scenario) runManualSection(ctx context.Context, heading string) error {
 	manual, err := os.ReadFile("docs/kubernetes.md")
 	_, section, _ := strings.Cut(string(manual), "# "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n#")
@@ -19,11 +19,11 @@ func (s *story) followManual(ctx context.Context, heading string) error {
 	if err != nil || len(commands) == 0 {
 		return errors.Join(fmt.Errorf("the manual has no commands under %q", heading), err)
 	}
-	return s.shell(ctx, strings.Join(commands, "\n"))
+	return s.runScript(ctx, strings.Join(commands, "\n"))
 }
 
-// shell runs a script as an operator who has the binary and the region's token.
-func (s *story) shell(ctx context.Context, script string) error {
+// runScript runs a script as an operator who has the binary and the region's token.
+func (s *scenario) runScript(ctx context.Context, script string) error {
 	token := filepath.Join(s.dir, "operator-token")
 	if err := os.WriteFile(token, []byte(s.operator), 0o600); err != nil {
 		return err

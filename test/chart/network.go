@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// openNetwork makes the run's namespace the router between pods.
-func openNetwork(ctx context.Context) error {
+// setUpNetwork makes the run's namespace the router between pods.
+func setUpNetwork(ctx context.Context) error {
 	return errors.Join(
 		syscall.Mount("proc", "/proc", "proc", 0, ""),
 		syscall.Mount("tmpfs", "/run", "tmpfs", 0, "mode=755"),

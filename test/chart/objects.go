@@ -52,7 +52,7 @@ type field struct {
 	ResourceFieldRef struct{ Resource, Divisor string }
 }
 
-func (f field) of(p pod) string {
+func (f field) resolve(p pod) string {
 	if key, ok := strings.CutPrefix(f.FieldRef.FieldPath, "metadata.annotations['"); ok {
 		return p.Metadata.Annotations[strings.TrimSuffix(key, "']")]
 	}

@@ -11,33 +11,33 @@ import (
 	"domicile/test/region"
 )
 
-// probe runs the pod's probes, at their own pace.
-func (p *process) probe(ctx context.Context) {
+// runProbes runs the pod's probes, at their own pace.
+func (p *process) runProbes(ctx context.Context) {
 	c := p.Spec.Containers[0]
-	for started := range p.verdicts(ctx, c.StartupProbe) {
+	for started := range p.probeResults(ctx, c.StartupProbe) {
 		if started {
 			break
 		}
-		p.check(errors.New("the startup probe failed"))
+		p.failOnError(errors.New("the startup probe failed"))
 	}
 	go func() {
-		for alive := range p.verdicts(ctx, c.LivenessProbe) {
+		for alive := range p.probeResults(ctx, c.LivenessProbe) {
 			if !alive {
-				p.check(errors.New("the liveness probe failed"))
+				p.failOnError(errors.New("the liveness probe failed"))
 			}
 		}
 	}()
-	was := false
-	for ready := range p.verdicts(ctx, c.ReadinessProbe) {
-		if ready != was {
-			p.check(p.report(context.WithoutCancel(ctx), "Running", map[bool]string{true: "True", false: "False"}[ready]))
+	wasReady := false
+	for ready := range p.probeResults(ctx, c.ReadinessProbe) {
+		if ready != wasReady {
+			p.failOnError(p.reportStatus(context.WithoutCancel(ctx), "Running", map[bool]string{true: "True", false: "False"}[ready]))
 		}
-		was = ready
+		wasReady = ready
 	}
 }
 
-// verdicts gives true for each success, and false for each failure from the threshold on.
-func (p *process) verdicts(ctx context.Context, probe *probe) iter.Seq[bool] {
+// probeResults gives true for each success, and false for each failure from the threshold on.
+func (p *process) probeResults(ctx context.Context, probe *probe) iter.Seq[bool] {
 	var url string
 	for _, port := range p.Spec.Containers[0].Ports {
 		if port.Name == probe.HTTPGet.Port {

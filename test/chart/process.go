@@ -25,14 +25,14 @@ type process struct {
 
 func (p *process) path() string { return core + "/pods/" + p.Metadata.Name }
 
-func (p *process) check(err error) {
+func (p *process) failOnError(err error) {
 	if err != nil {
 		p.fail(fmt.Errorf("pod %s: %w", p.Metadata.Name, err))
 	}
 }
 
 // run is the life of the pod; wanted ends when it is being deleted.
-func (p *process) run(ctx, wanted context.Context) error {
+func (p *process) run(ctx, podCtx context.Context) error {
 	cmd, err := p.start(ctx)
 	if err != nil {
 		return err
@@ -42,20 +42,20 @@ func (p *process) run(ctx, wanted context.Context) error {
 		if cmd.Wait() != nil {
 			phase = "Failed"
 		}
-		return p.report(ctx, phase, "False")
+		return p.reportStatus(ctx, phase, "False")
 	}
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
-	go p.probe(wanted)
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }()
+	go p.runProbes(podCtx)
 	select {
-	case <-ended:
+	case <-exited:
 		return fmt.Errorf("ended by itself: %s", cmd.ProcessState)
-	case <-wanted.Done():
+	case <-podCtx.Done():
 	}
 	_ = cmd.Process.Signal(syscall.SIGTERM) // if it has ended, that is told below
 	select {
-	case err := <-ended:
-		return errors.Join(err, p.kube.change(ctx, http.MethodDelete, p.path()+"?gracePeriodSeconds=0", nil))
+	case err := <-exited:
+		return errors.Join(err, p.kube.patchOrDelete(ctx, http.MethodDelete, p.path()+"?gracePeriodSeconds=0", nil))
 	case <-time.After(seconds(p.Spec.TerminationGracePeriodSeconds)):
 		return errors.New("did not stop within its grace period")
 	}
@@ -76,30 +76,30 @@ func (p *process) start(ctx context.Context) (*exec.Cmd, error) {
 		}
 	}
 	cmd := p.command(p.Spec.Containers[0], network)
-	return cmd, errors.Join(startLogged(cmd, log), p.report(ctx, "Running", "False"))
+	return cmd, errors.Join(startLogged(cmd, log), p.reportStatus(ctx, "Running", "False"))
 }
 
 // command returns the process of a container. All containers of a pod share the root directory of the first.
 func (p *process) command(c container, network string) *exec.Cmd {
-	enter := []string{"--net=" + network, "--root=" + p.root, "--wd=" + p.root}
-	if user := p.Spec.SecurityContext; os.Getenv(oneUserVariable) == "" {
-		enter = append(enter, fmt.Sprint("--setuid=", user.RunAsUser), fmt.Sprint("--setgid=", user.RunAsGroup))
+	nsenterArgs := []string{"--net=" + network, "--root=" + p.root, "--wd=" + p.root}
+	if user := p.Spec.SecurityContext; os.Getenv(singleUserEnv) == "" {
+		nsenterArgs = append(nsenterArgs, fmt.Sprint("--setuid=", user.RunAsUser), fmt.Sprint("--setgid=", user.RunAsGroup))
 	}
-	cmd := exec.Command("nsenter", slices.Concat(enter, c.Command, c.Args)...)
+	cmd := exec.Command("nsenter", slices.Concat(nsenterArgs, c.Command, c.Args)...)
 	cmd.Env = []string{"KUBERNETES_SERVICE_HOST=" + apiService, "KUBERNETES_SERVICE_PORT=443"}
-	var earlier []string
+	var replacements []string
 	for _, variable := range c.Env {
-		value := strings.NewReplacer(earlier...).Replace(variable.Value)
+		value := strings.NewReplacer(replacements...).Replace(variable.Value)
 		if variable.ValueFrom != nil {
-			value = variable.ValueFrom.of(p.pod)
+			value = variable.ValueFrom.resolve(p.pod)
 		}
-		cmd.Env, earlier = append(cmd.Env, variable.Name+"="+value), append(earlier, "$("+variable.Name+")", value)
+		cmd.Env, replacements = append(cmd.Env, variable.Name+"="+value), append(replacements, "$("+variable.Name+")", value)
 	}
 	return cmd
 }
 
-func (p *process) report(ctx context.Context, phase, ready string) error {
-	return p.kube.change(ctx, http.MethodPatch, p.path()+"/status", object{"status": object{
+func (p *process) reportStatus(ctx context.Context, phase, ready string) error {
+	return p.kube.patchOrDelete(ctx, http.MethodPatch, p.path()+"/status", object{"status": object{
 		"phase": phase, "podIP": p.ip, "podIPs": []object{{"ip": p.ip}},
 		"conditions": []object{{"type": "Ready", "status": ready, "lastTransitionTime": time.Now().UTC().Format(time.RFC3339)}},
 	}})

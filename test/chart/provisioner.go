@@ -38,7 +38,7 @@ func (m *machine) provision(ctx context.Context, name string) (disk string, err 
 	if err != nil {
 		return "", err
 	}
-	return disk, await(ctx, func() error {
+	return disk, retry(ctx, func() error {
 		if err := m.kube.get(ctx, path, &c); err != nil || c.Status.Phase != "Bound" {
 			return errors.Join(fmt.Errorf("the claim %s is not bound", name), err)
 		}

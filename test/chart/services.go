@@ -18,8 +18,8 @@ type services struct {
 	targets map[string][]string // by the name of a service
 }
 
-// follow takes over the present endpoints, and returns the names that pods can look up, as a hosts file.
-func (s *services) follow(ctx context.Context) (string, error) {
+// refresh takes over the present endpoints, and returns the names that pods can look up, as a hosts file.
+func (s *services) refresh(ctx context.Context) (string, error) {
 	var all struct{ Items []service }
 	var slices struct{ Items []endpointSlice }
 	err := errors.Join(s.kube.get(ctx, core+"/services", &all),
@@ -33,7 +33,7 @@ func (s *services) follow(ctx context.Context) (string, error) {
 		fmt.Fprintf(&hosts, "%s %s.%s.svc\n", ip, name, namespace)
 		if address := fmt.Sprint(ip, ":", port); !s.forwarded[address] {
 			s.forwarded[address] = true
-			err = errors.Join(err, forward(ctx, ip, port, func() string { return s.pick(name) }))
+			err = errors.Join(err, forward(ctx, ip, port, func() string { return s.pickEndpoint(name) }))
 		}
 	}
 	targets := make(map[string][]string)
@@ -55,14 +55,14 @@ func (s *services) follow(ctx context.Context) (string, error) {
 	return hosts.String(), err
 }
 
-func (s *services) ready(name string) []string {
+func (s *services) readyEndpoints(name string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.targets[name]
 }
 
-func (s *services) pick(name string) string {
-	if ready := s.ready(name); len(ready) > 0 {
+func (s *services) pickEndpoint(name string) string {
+	if ready := s.readyEndpoints(name); len(ready) > 0 {
 		return ready[rand.IntN(len(ready))]
 	}
 	return ""

@@ -27,97 +27,97 @@ const (
 // step is a command line of Helm, a section of the manual or a script, and what must be true after it.
 type step struct {
 	name, helm, manual, script string
-	before, after              func(*story, context.Context) error
+	before, after              func(*scenario, context.Context) error
 	nodes                      int    // pods, which all are ready and vote
-	loaded                     bool   // no request may fail meanwhile
-	restarts                   string // the pods that are replaced
-	empties                    string // the volumes that are replaced
-	refusal                    string // what Helm or a Job says, if the step must fail
+	underLoad                  bool   // no request may fail meanwhile
+	replacedPods               string // the pods that are replaced
+	replacedVolumes            string // the volumes that are replaced
+	wantErr                    string // what Helm or a Job says, if the step must fail
 }
 
 var steps = []step{
-	{name: "a Secret with ca.key is refused", helm: install + " --set keysSecret=too-much", refusal: "holds ca.key"},
-	{name: "found a region, with TLS", helm: install + " -f test/chart/values/full.yaml", nodes: 3, after: (*story).wantMemoryLimit},
-	{name: "3 → 5", helm: upgrade + "replicas=5", nodes: 5, loaded: true, after: (*story).wantRemovableUser},
-	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, loaded: true},
-	{name: "3 → 5 by a rollback", helm: "rollback us", nodes: 5, loaded: true, empties: "data-us-3 data-us-4"},
-	{name: "a wrong value changes nothing", helm: upgrade + "replicas=3,config.log.level=loud", nodes: 5, refusal: `log.level "loud"`},
-	{name: "a wrong path changes nothing", helm: upgrade + "check=files,config.brand.logo=/typo.svg", nodes: 5, refusal: "open /typo.svg"},
+	{name: "a Secret with ca.key is refused", helm: install + " --set keysSecret=too-much", wantErr: "holds ca.key"},
+	{name: "found a region, with TLS", helm: install + " -f test/chart/values/full.yaml", nodes: 3, after: (*scenario).checkMemoryLimit},
+	{name: "3 → 5", helm: upgrade + "replicas=5", nodes: 5, underLoad: true, after: (*scenario).checkOpenShiftValues},
+	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, underLoad: true},
+	{name: "3 → 5 by a rollback", helm: "rollback us", nodes: 5, underLoad: true, replacedVolumes: "data-us-3 data-us-4"},
+	{name: "a wrong value changes nothing", helm: upgrade + "replicas=3,config.log.level=loud", nodes: 5, wantErr: `log.level "loud"`},
+	{name: "a wrong path changes nothing", helm: upgrade + "check=files,config.brand.logo=/typo.svg", nodes: 5, wantErr: "open /typo.svg"},
 	{name: "5 → 0", helm: upgrade + "replicas=0"},
-	{name: "0 → 3 is refused", helm: upgrade + "replicas=3", refusal: "start it with 5 replicas"},
+	{name: "0 → 3 is refused", helm: upgrade + "replicas=3", wantErr: "start it with 5 replicas"},
 	{name: "0 → 5", helm: upgrade + "replicas=5", nodes: 5},
 	{name: "uninstall", helm: "uninstall us"},
 	{name: "install again, without TLS", helm: install + " --set replicas=5", nodes: 5},
-	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, loaded: true},
+	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, underLoad: true},
 	{
-		name: "change the configuration", before: (*story).createBackupClaim,
-		helm: upgrade + "check=files -f test/chart/values/backups.yaml", nodes: 3, loaded: true, restarts: allPods,
+		name: "change the configuration", before: (*scenario).createBackupClaim,
+		helm: upgrade + "check=files -f test/chart/values/backups.yaml", nodes: 3, underLoad: true, replacedPods: allPods,
 	},
 	{
 		name: "replace a pod, keep its volume", manual: "Replace an excluded pod",
-		nodes: 3, restarts: "us-1", empties: "data-us-1", after: (*story).wantKeptVolume,
+		nodes: 3, replacedPods: "us-1", replacedVolumes: "data-us-1", after: (*scenario).checkVolumeRetained,
 	},
 	{
-		name: "lose all volumes, and restore", before: (*story).loseAllVolumes, manual: "Restore a backup",
-		nodes: 3, restarts: allPods, empties: "data-us-0 data-us-1 data-us-2 data-us-3 data-us-4",
+		name: "lose all volumes, and restore", before: (*scenario).loseAllVolumes, manual: "Restore a backup",
+		nodes: 3, replacedPods: allPods, replacedVolumes: "data-us-0 data-us-1 data-us-2 data-us-3 data-us-4",
 	},
 	{
 		name: "roll back, with us-0 emptied", script: stopAfterRestore + "kubectl delete pvc/data-us-0\n" + rollBackToRestore,
-		empties: "data-us-0", refusal: "claims (data-us-1, data-us-2)",
+		replacedVolumes: "data-us-0", wantErr: "claims (data-us-1, data-us-2)",
 	},
 	startAfterRollback,
-	{name: "a restore beside data is refused", helm: upgrade + "replicas=0,restore.from=latest", nodes: 3, refusal: "data-us-1 still exists"},
+	{name: "a restore beside data is refused", helm: upgrade + "replicas=0,restore.from=latest", nodes: 3, wantErr: "data-us-1 still exists"},
 	{
 		name: "recover from one volume", manual: "Recover from a surviving volume",
-		nodes: 3, restarts: allPods, empties: "data-us-0 data-us-1 data-us-2",
+		nodes: 3, replacedPods: allPods, replacedVolumes: "data-us-0 data-us-1 data-us-2",
 	},
-	{name: "roll back a running region", helm: "rollback us --wait-for-jobs", refusal: "claims (data-us-2)"},
+	{name: "roll back a running region", helm: "rollback us --wait-for-jobs", wantErr: "claims (data-us-2)"},
 	startAfterRollback,
-	{name: "recover us-0 in place", script: recoverInPlace, nodes: 3, restarts: allPods, empties: "data-us-1 data-us-2"},
+	{name: "recover us-0 in place", script: recoverInPlace, nodes: 3, replacedPods: allPods, replacedVolumes: "data-us-1 data-us-2"},
 	{
 		name: "roll back without hooks", script: stopAfterRestore + rollBackToRestore + " --no-hooks",
-		refusal: "claims (data-us-1, data-us-2)",
+		wantErr: "claims (data-us-1, data-us-2)",
 	},
 	startAfterRollback,
-	{name: "a restore fails", script: restoreMissingFile, empties: "data-us-0 data-us-1 data-us-2", refusal: "open /mnt/backups/missing"},
-	{name: "restore again", manual: "Restore a backup", nodes: 3, empties: "data-us-0"},
+	{name: "a restore fails", script: restoreMissingFile, replacedVolumes: "data-us-0 data-us-1 data-us-2", wantErr: "open /mnt/backups/missing"},
+	{name: "restore again", manual: "Restore a backup", nodes: 3, replacedVolumes: "data-us-0"},
 }
 
 var startAfterRollback = step{name: "start after the rollback", manual: "After a rollback to a restore", nodes: 3}
 
-// story is an operator who takes a region through the steps.
-type story struct {
+// scenario is an operator who takes a region through the steps.
+type scenario struct {
 	kube        kubernetes
 	services    *services
 	binary, dir string
 
 	client        *http.Client
 	url, operator string
-	load          load
+	load          loadGenerator
 }
 
-func (s *story) admin() region.API {
+func (s *scenario) admin() region.API {
 	return region.API{Client: s.client, Base: s.url + api.Base, Token: s.operator}
 }
 
-func (s *story) scim() region.API {
+func (s *scenario) scim() region.API {
 	return region.API{Client: s.client, Base: s.url + s.load.path, Token: s.load.token}
 }
 
-func (s *story) run(ctx context.Context) error {
-	if err := s.makeKeys(ctx); err != nil {
+func (s *scenario) run(ctx context.Context) error {
+	if err := s.createSecrets(ctx); err != nil {
 		return err
 	}
 	for _, step := range steps {
-		began, before := time.Now(), s.load.created.Load()
+		start, before := time.Now(), s.load.created.Load()
 		var err error
-		if step.loaded {
-			err = s.load.during(ctx, s.scim(), func() error { return s.take(ctx, step) })
+		if step.underLoad {
+			err = s.load.runDuring(ctx, s.scim(), func() error { return s.runStep(ctx, step) })
 		} else {
-			err = s.take(ctx, step)
+			err = s.runStep(ctx, step)
 		}
 		if err == nil && step.nodes > 0 {
-			err = s.use(ctx, step.nodes)
+			err = s.checkRegion(ctx, step.nodes)
 		}
 		if err == nil && step.after != nil {
 			err = step.after(s, ctx)
@@ -125,27 +125,27 @@ func (s *story) run(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
-		fmt.Printf("ok  %-32s %3.0f s %6d requests\n", step.name, time.Since(began).Seconds(), 2*(s.load.created.Load()-before))
+		fmt.Printf("ok  %-32s %3.0f s %6d requests\n", step.name, time.Since(start).Seconds(), 2*(s.load.created.Load()-before))
 	}
 	fmt.Printf("No request failed, and the region has all %d users.\n", s.load.created.Load())
 	return nil
 }
 
-// use wants the region to take a write and to have all earlier ones. Then the last node leads, which is the first to go.
-func (s *story) use(ctx context.Context, nodes int) error {
+// checkRegion wants the region to take a write and to have all earlier ones. Then the last node leads, which is the first to go.
+func (s *scenario) checkRegion(ctx context.Context, nodes int) error {
 	if s.load.token == "" {
 		if err := s.load.prepare(ctx, s.admin()); err != nil {
 			return err
 		}
 	}
-	if err := errors.Join(s.load.create(ctx, s.scim()), s.load.audit(ctx, s.scim())); err != nil {
+	if err := errors.Join(s.load.createUser(ctx, s.scim()), s.load.checkUserCount(ctx, s.scim())); err != nil {
 		return err
 	}
 	transfer := fmt.Sprint(strings.TrimPrefix(api.Do.TransferLeader.Path, api.Base), "?to=us-", nodes-1)
-	return await(ctx, func() error { return s.admin().Do(ctx, http.MethodPost, transfer, nil, nil) })
+	return retry(ctx, func() error { return s.admin().Do(ctx, http.MethodPost, transfer, nil, nil) })
 }
 
-func (s *story) take(ctx context.Context, step step) error {
+func (s *scenario) runStep(ctx context.Context, step step) error {
 	if step.before != nil {
 		if err := step.before(s, ctx); err != nil {
 			return err
@@ -163,27 +163,27 @@ func (s *story) take(ctx context.Context, step step) error {
 	earlier := readLogs(logs)
 	switch {
 	case step.manual != "":
-		err = s.followManual(ctx, step.manual)
+		err = s.runManualSection(ctx, step.manual)
 	case step.script != "":
-		err = s.shell(ctx, step.script)
+		err = s.runScript(ctx, step.script)
 	default:
 		err = execute(ctx, "helm", strings.Fields(step.helm+" --wait")...)
 	}
-	if step.refusal != "" {
+	if step.wantErr != "" {
 		output := fmt.Sprint(err)
 		for i, log := range readLogs(logs) {
 			output += strings.TrimPrefix(log, earlier[i])
 		}
-		if err == nil || !strings.Contains(output, step.refusal) {
-			return errors.Join(fmt.Errorf("it was not refused with %q", step.refusal), err)
+		if err == nil || !strings.Contains(output, step.wantErr) {
+			return errors.Join(fmt.Errorf("it was not refused with %q", step.wantErr), err)
 		}
 	} else if err != nil {
 		return err
 	}
-	if err := await(ctx, func() error { return s.settled(ctx, step.nodes) }); err != nil {
+	if err := retry(ctx, func() error { return s.checkSize(ctx, step.nodes) }); err != nil {
 		return err
 	}
-	return errors.Join(s.replaced(ctx, nodePods, pods, step.restarts), s.replaced(ctx, claims, disks, step.empties))
+	return errors.Join(s.checkReplaced(ctx, nodePods, pods, step.replacedPods), s.checkReplaced(ctx, claims, disks, step.replacedVolumes))
 }
 
 // readLogs returns the contents of the files. A Job that has not run has no log, and gets an empty string.
@@ -195,10 +195,10 @@ func readLogs(files []string) (logs []string) {
 	return logs
 }
 
-// settled wants so many pods, endpoints and voters, and no more.
-func (s *story) settled(ctx context.Context, nodes int) error {
+// checkSize wants so many pods, endpoints and voters, and no more.
+func (s *scenario) checkSize(ctx context.Context, nodes int) error {
 	pods, err := s.kube.uids(ctx, nodePods)
-	if ready := s.services.ready("us"); len(pods) != nodes || len(ready) != nodes {
+	if ready := s.services.readyEndpoints("us"); len(pods) != nodes || len(ready) != nodes {
 		return errors.Join(err, fmt.Errorf("there are %d pods, and %d are ready", len(pods), len(ready)))
 	}
 	if err != nil || nodes == 0 {
@@ -213,15 +213,15 @@ func (s *story) settled(ctx context.Context, nodes int) error {
 	if err := s.admin().Do(ctx, http.MethodGet, "/members", nil, &list); err != nil {
 		return err
 	}
-	amiss := func(m api.Member) bool { return !m.Voter || m.State != "up" || pods[m.Node] == "" }
-	if len(list.Members) != nodes || slices.ContainsFunc(list.Members, amiss) {
+	unhealthy := func(m api.Member) bool { return !m.Voter || m.State != "up" || pods[m.Node] == "" }
+	if len(list.Members) != nodes || slices.ContainsFunc(list.Members, unhealthy) {
 		return fmt.Errorf("the members are %+v", list.Members)
 	}
 	return nil
 }
 
-// replaced compares the objects of a kind with those of before. Pods may go; a volume that went counts as replaced.
-func (s *story) replaced(ctx context.Context, kind string, before map[string]string, want string) error {
+// checkReplaced compares the objects of a kind with those of before. Pods may go; a volume that went counts as replaced.
+func (s *scenario) checkReplaced(ctx context.Context, kind string, before map[string]string, want string) error {
 	now, err := s.kube.uids(ctx, kind)
 	var names []string
 	for name, uid := range before {

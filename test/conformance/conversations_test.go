@@ -14,8 +14,8 @@ import (
 	"domicile/test/region"
 )
 
-// elsewhere names a directory of further conversations, in the form of scim/scimtest/testdata/FORMAT.md.
-var elsewhere = flag.String("conversations", "", "a directory of conversations to replay instead of those that travel with the project")
+// conversationsDir names a directory of further conversations, in the form of scim/scimtest/testdata/FORMAT.md.
+var conversationsDir = flag.String("conversations", "", "a directory of conversations to replay instead of those that travel with the project")
 
 // binary is built once for all tests.
 var binary string
@@ -25,7 +25,7 @@ func TestMain(m *testing.M) { os.Exit(region.Main(m, &binary)) }
 // TestConversations replays every conversation against a follower of a region of three nodes: once under the profile it was
 // written for, once under strict.
 func TestConversations(t *testing.T) {
-	conversations := conversations(t)
+	conversations := loadConversations(t)
 	r := region.New(t, region.Options{Binary: binary})
 	followers, err := r.Followers(t.Context())
 	if err != nil {
@@ -33,7 +33,7 @@ func TestConversations(t *testing.T) {
 	}
 	follower := followers[0]
 	var tenants atomic.Int64
-	runner := scimtest.Runner{Unchanged: true, Tenant: func(ctx context.Context, profile string) (scimtest.Tenant, error) {
+	runner := scimtest.Runner{CheckUnchanged: true, Tenant: func(ctx context.Context, profile string) (scimtest.Tenant, error) {
 		if profile == "default" {
 			profile = "interop"
 		}
@@ -43,8 +43,8 @@ func TestConversations(t *testing.T) {
 	own := runner.RunAll(t.Context(), conversations)
 	runner.Profile = "strict"
 	strict := runner.RunAll(t.Context(), conversations)
-	strict.Allow(isMeant)
-	print(t, own, strict)
+	strict.Allow(isExpectedRejection)
+	printReport(t, own, strict)
 	for profile, report := range map[string]scimtest.Report{"own profile": own, "strict": strict} {
 		for _, failure := range report.Failures() {
 			t.Errorf("%s: %s", profile, failure)
@@ -55,16 +55,16 @@ func TestConversations(t *testing.T) {
 			}
 		}
 	}
-	if *elsewhere == "" {
-		allRefused(t, strict)
+	if *conversationsDir == "" {
+		checkAllRejected(t, strict)
 	}
 }
 
-func conversations(t *testing.T) []scimtest.Conversation {
+func loadConversations(t *testing.T) []scimtest.Conversation {
 	t.Helper()
 	load := scimtest.Conversations
-	if *elsewhere != "" {
-		load = func() ([]scimtest.Conversation, error) { return scimtest.Load(os.DirFS(*elsewhere), ".") }
+	if *conversationsDir != "" {
+		load = func() ([]scimtest.Conversation, error) { return scimtest.Load(os.DirFS(*conversationsDir), ".") }
 	}
 	conversations, err := load()
 	if err != nil {
@@ -73,15 +73,15 @@ func conversations(t *testing.T) []scimtest.Conversation {
 	return conversations
 }
 
-// print writes the tables that `make conformance` is for.
-func print(t *testing.T, own, strict scimtest.Report) {
+// printReport writes the tables that `make conformance` is for.
+func printReport(t *testing.T, own, strict scimtest.Report) {
 	t.Helper()
 	bySection := func(r scimtest.Result) []string { return sectionsOf(r.ID) }
 	for _, table := range []struct {
 		title       string
 		own, strict scimtest.Tally
 	}{
-		{"identity provider", append(own.Tally(), total(own)...), append(strict.Tally(), total(strict)...)},
+		{"identity provider", append(own.Tally(), tallyAll(own)...), append(strict.Tally(), tallyAll(strict)...)},
 		{"RFC section", own.TallyBy(bySection), strict.TallyBy(bySection)},
 	} {
 		fmt.Println()
@@ -96,11 +96,11 @@ func print(t *testing.T, own, strict scimtest.Report) {
 	list := tabwriter.NewWriter(os.Stdout, 0, 0, 3, ' ', 0)
 	for _, result := range strict {
 		for _, f := range result.Refusals {
-			answer := strings.TrimSpace(fmt.Sprint(f.Answer.Status, " ", f.Answer.ScimType))
-			if f.Answer.Detail == "" {
-				answer += " without the quirk"
+			response := strings.TrimSpace(fmt.Sprint(f.Response.Status, " ", f.Response.ScimType))
+			if f.Response.Detail == "" {
+				response += " without the quirk"
 			}
-			fmt.Fprintf(list, "%s\t%s\t%s\t%s\n", f.Conversation, f.Step, answer, f.Answer.Detail)
+			fmt.Fprintf(list, "%s\t%s\t%s\t%s\n", f.Conversation, f.Step, response, f.Response.Detail)
 		}
 	}
 	if err := list.Flush(); err != nil {
@@ -108,30 +108,30 @@ func print(t *testing.T, own, strict scimtest.Report) {
 	}
 }
 
-func total(r scimtest.Report) scimtest.Tally {
+func tallyAll(r scimtest.Report) scimtest.Tally {
 	return r.TallyBy(func(scimtest.Result) []string { return []string{"all"} })
 }
 
-// allRefused checks that strict refused everything that it is said to refuse.
-func allRefused(t *testing.T, strict scimtest.Report) {
+// checkAllRejected checks that strict refused everything that it is said to refuse.
+func checkAllRejected(t *testing.T, strict scimtest.Report) {
 	t.Helper()
-	done := make(map[[2]string]bool)
+	rejected := make(map[[2]string]bool)
 	replayed := make(map[string]bool)
 	for _, result := range strict {
 		replayed[result.ID] = true
 		for _, f := range result.Refusals {
-			done[[2]string{f.Conversation, f.Step}] = true
+			rejected[[2]string{f.Conversation, f.Step}] = true
 		}
 	}
-	for _, r := range refusals {
-		if replayed[r.conversation] && !done[[2]string{r.conversation, r.step}] {
+	for _, r := range strictRejections {
+		if replayed[r.conversation] && !rejected[[2]string{r.conversation, r.step}] {
 			t.Errorf("strict grants what it is said to refuse: %s, %s", r.conversation, r.step)
 		}
 	}
 }
 
-// TestSections keeps the table of sections complete.
-func TestSections(t *testing.T) {
+// TestSections_coverEveryConversation keeps the table of sections complete.
+func TestSections_coverEveryConversation(t *testing.T) {
 	conversations, err := scimtest.Conversations()
 	if err != nil {
 		t.Fatal(err)

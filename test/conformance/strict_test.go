@@ -6,17 +6,17 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// refusal is what the strict profile answers to a step that exists to show a quirk.
-type refusal struct {
+// strictRejection is what the strict profile answers to a step that exists to show a quirk.
+type strictRejection struct {
 	conversation string
 	step         string
 	status       int // 2xx: strict obeys, but does not do the client the favour
 	scimType     string
 }
 
-// refusals are all steps of all conversations that strict does not answer as interop does. Whatever is not listed here must
+// strictRejections are all steps of all conversations that strict does not answer as interop does. Whatever is not listed here must
 // pass under strict; whatever is must be refused exactly so.
-var refusals = []refusal{
+var strictRejections = []strictRejection{
 	{"entra-02-create-default-mapping", "match by externalId unquoted", 400, "invalidFilter"},
 	{"interop-01-filtered-path-upsert", "upsert by replace", 400, "noTarget"},
 	{"interop-02-restore-inactive", "restore", 409, "uniqueness"},
@@ -39,12 +39,12 @@ var refusals = []refusal{
 	{"field-13-emails-as-text", "still the address at work", 200, ""},
 }
 
-// isMeant reports whether a failure under strict is one of the refusals, said in the protocol's own words.
-func isMeant(f scimtest.Failure) bool {
-	i := slices.IndexFunc(refusals, func(r refusal) bool { return r.conversation == f.Conversation && r.step == f.Step })
+// isExpectedRejection reports whether a failure under strict is one of the refusals, said in the protocol's own words.
+func isExpectedRejection(f scimtest.Failure) bool {
+	i := slices.IndexFunc(strictRejections, func(r strictRejection) bool { return r.conversation == f.Conversation && r.step == f.Step })
 	if i < 0 {
 		return false
 	}
-	want := refusals[i]
-	return f.Answer.Status == want.status && f.Answer.ScimType == want.scimType && (want.status < 300) == (f.Answer.Detail == "")
+	want := strictRejections[i]
+	return f.Response.Status == want.status && f.Response.ScimType == want.scimType && (want.status < 300) == (f.Response.Detail == "")
 }

@@ -21,21 +21,21 @@ import (
 	"domicile/test/region"
 )
 
-// chromium is Debian's, headless, which most tests share: it starts once the first one needs it, and ends with endBrowser.
+// chromium is Debian's, headless, which most tests share: it starts once the first one needs it, and ends with closeBrowser.
 var chromium = sync.OnceValues(func() (context.Context, error) {
-	browser, end, err := launch(context.Background(), filepath.Join(laptop.dir, "..", "chromium"))
+	browser, end, err := launchChromium(context.Background(), filepath.Join(laptop.dir, "..", "chromium"))
 	if err != nil {
 		return nil, err
 	}
-	endBrowser = end
+	closeBrowser = end
 	_, err = chromedp.Run(browser, chromedp.Navigate("about:blank"))
 	return browser, err
 })
 
-var endBrowser = func() {}
+var closeBrowser = func() {}
 
-// launch starts a Chromium whose profile is a directory.
-func launch(ctx context.Context, profile string, more ...chromedp.ExecAllocatorOption) (context.Context, func(), error) {
+// launchChromium starts a Chromium whose profile is a directory.
+func launchChromium(ctx context.Context, profile string, extra ...chromedp.ExecAllocatorOption) (context.Context, func(), error) {
 	path, err := exec.LookPath("chromium")
 	if err != nil {
 		return nil, nil, fmt.Errorf("the browser tests need Debian's chromium (make browser installs it): %w", err)
@@ -43,20 +43,20 @@ func launch(ctx context.Context, profile string, more ...chromedp.ExecAllocatorO
 	options := append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WindowSize(1000, 800),
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true), chromedp.UserDataDir(profile))
-	allocator, cancelAllocator := chromedp.NewExecAllocator(ctx, append(options, more...)...)
+	allocator, cancelAllocator := chromedp.NewExecAllocator(ctx, append(options, extra...)...)
 	browser, cancel := chromedp.NewContext(allocator)
 	return browser, func() { cancel(); cancelAllocator() }, nil
 }
 
 // newBrowser opens a browser that knows nothing yet: one with options of its own is a process of its own. Screenshots go to the directory
 // that the environment variable SCREENSHOTS names, if it does.
-func newBrowser(t *testing.T, more ...chromedp.ExecAllocatorOption) context.Context {
+func newBrowser(t *testing.T, extra ...chromedp.ExecAllocatorOption) context.Context {
 	t.Helper()
 	var browser context.Context
 	var end func()
 	var err error
-	if more != nil {
-		browser, end, err = launch(t.Context(), t.TempDir(), more...)
+	if extra != nil {
+		browser, end, err = launchChromium(t.Context(), t.TempDir(), extra...)
 	} else if browser, err = chromium(); err == nil {
 		browser, end = chromedp.NewContext(browser, chromedp.WithNewBrowserContext())
 	}
@@ -74,31 +74,31 @@ func step(t *testing.T, browser context.Context, what string, actions ...chromed
 	t.Helper()
 	for _, action := range actions {
 		if _, err := chromedp.Run(browser, action); err != nil {
-			place, text := shown(browser)
-			t.Fatalf("%s: %v; the page is %s:\n%s", what, err, place, text)
+			location, text := currentPage(browser)
+			t.Fatalf("%s: %v; the page is %s:\n%s", what, err, location, text)
 		}
 	}
 }
 
-// follow clicks on what leads to another page and waits until that one is there: the text that is awaited next may stand on both.
-func follow(t *testing.T, browser context.Context, what, selector string) {
+// clickAndWait clicks on what leads to another page and waits until that one is there: the text that is awaited next may stand on both.
+func clickAndWait(t *testing.T, browser context.Context, what, selector string) {
 	t.Helper()
 	step(t, browser, what, chromedp.WaitVisible(selector), chromedp.Evaluate[chromedp.Void]("void (window.left = true)"), chromedp.Click(selector))
 	for range 400 {
-		if there, err := chromedp.Run(browser, chromedp.Evaluate[bool]("!window.left && document.readyState != 'loading'")); err == nil && there {
+		if loaded, err := chromedp.Run(browser, chromedp.Evaluate[bool]("!window.left && document.readyState != 'loading'")); err == nil && loaded {
 			return
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	place, text := shown(browser)
-	t.Fatalf("%s: no other page after %s:\n%s", what, place, text)
+	location, text := currentPage(browser)
+	t.Fatalf("%s: no other page after %s:\n%s", what, location, text)
 }
 
-// shown returns the address and the text of the page.
-func shown(browser context.Context) (place, text string) {
-	place, _ = chromedp.Run(browser, chromedp.Location())
+// currentPage returns the address and the text of the page.
+func currentPage(browser context.Context) (location, text string) {
+	location, _ = chromedp.Run(browser, chromedp.Location())
 	text, _ = chromedp.Run(browser, chromedp.Evaluate[string]("document.body ? document.body.innerText : ''"))
-	return place, text
+	return location, text
 }
 
 // awaitText waits until the page at a URL prefix shows a text.
@@ -106,27 +106,27 @@ func awaitText(t *testing.T, browser context.Context, prefix, text string) {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	for time.Now().Before(deadline) {
-		if place, body := shown(browser); strings.HasPrefix(place, prefix) && strings.Contains(body, text) {
+		if location, body := currentPage(browser); strings.HasPrefix(location, prefix) && strings.Contains(body, text) {
 			return
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	place, body := shown(browser)
-	t.Fatalf("no %q at %s; the page is %s:\n%s", text, prefix, place, body)
+	location, body := currentPage(browser)
+	t.Fatalf("no %q at %s; the page is %s:\n%s", text, prefix, location, body)
 }
 
 // The looks of a page: as on a desk, on a phone, and in the dark.
-var looks = []struct {
+var displayModes = []struct {
 	suffix string
 	set    chromedp.Action[chromedp.Void]
 }{
-	{"", chromedp.Steps(chromedp.EmulateViewport(1000, 800), scheme("light"))},
+	{"", chromedp.Steps(chromedp.EmulateViewport(1000, 800), emulateColorScheme("light"))},
 	{"-phone", chromedp.EmulateViewport(390, 844, chromedp.EmulateMobile, chromedp.EmulatePortrait)},
-	{"-dark", chromedp.Steps(chromedp.EmulateViewport(1000, 800), scheme("dark"))},
+	{"-dark", chromedp.Steps(chromedp.EmulateViewport(1000, 800), emulateColorScheme("dark"))},
 }
 
-// scheme tells the page which colours the person prefers, and that nothing should move: a picture does not wait.
-func scheme(name string) chromedp.Action[chromedp.Void] {
+// emulateColorScheme tells the page which colours the person prefers, and that nothing should move: a picture does not wait.
+func emulateColorScheme(name string) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 			Features: []*emulation.MediaFeature{
@@ -144,88 +144,88 @@ func screenshot(t *testing.T, browser context.Context, name string) {
 	if dir == "" {
 		return
 	}
-	for _, look := range looks {
-		step(t, browser, "look"+look.suffix, look.set)
+	for _, mode := range displayModes {
+		step(t, browser, "look"+mode.suffix, mode.set)
 		png, err := chromedp.Run(browser, chromedp.FullScreenshot(100))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(dir, name+look.suffix+".png"), png, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name+mode.suffix+".png"), png, 0o644); err != nil {
 			t.Error(err)
 		}
 	}
-	step(t, browser, "look as before", looks[0].set)
+	step(t, browser, "look as before", displayModes[0].set)
 }
 
-// home is the address of a region's pages.
-func home(r dev.RegionManifest) string { return strings.TrimSuffix(r.LoginURL, "/login") }
+// homeURL is the address of a region's pages.
+func homeURL(r dev.RegionManifest) string { return strings.TrimSuffix(r.LoginURL, "/login") }
 
 const (
-	inputEmail  = `#email`
-	buttonStart = `form[action="/login/start"] button.primary`
-	buttonOut   = `form[action="/logout"] button`
+	inputEmail    = `#email`
+	buttonStart   = `form[action="/login/start"] button.primary`
+	buttonSignOut = `form[action="/logout"] button`
 )
 
-// begin types an address at a sign-in page and goes as far as the demo provider's.
-func begin(t *testing.T, browser context.Context, page, email string) {
+// startSignIn types an address at a sign-in page and goes as far as the demo provider's.
+func startSignIn(t *testing.T, browser context.Context, page, email string) {
 	t.Helper()
 	step(t, browser, "open the sign-in page", chromedp.Navigate(page))
-	address(t, browser, email)
+	submitEmail(t, browser, email)
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
 }
 
-// address types an address at the sign-in page that is open, and sends it.
-func address(t *testing.T, browser context.Context, email string) {
+// submitEmail types an address at the sign-in page that is open, and sends it.
+func submitEmail(t *testing.T, browser context.Context, email string) {
 	t.Helper()
 	step(t, browser, "type the address", chromedp.WaitVisible(inputEmail), chromedp.SetValue(inputEmail, email))
-	follow(t, browser, "send the address", buttonStart)
+	clickAndWait(t, browser, "send the address", buttonStart)
 }
 
 // authenticate signs in at the demo provider's page.
 func authenticate(t *testing.T, browser context.Context, login dev.LoginManifest) {
 	t.Helper()
 	step(t, browser, "type the password", chromedp.SetValue(inputEmail, login.Email), chromedp.SendKeys("#password", login.Password))
-	follow(t, browser, "sign in at the provider", `form button[type=submit]`)
+	clickAndWait(t, browser, "sign in at the provider", `form button[type=submit]`)
 }
 
-// enter types an address at a region's sign-in page and signs in at the demo provider.
-func enter(t *testing.T, browser context.Context, r dev.RegionManifest, login dev.LoginManifest) {
+// signInWithSSO types an address at a region's sign-in page and signs in at the demo provider.
+func signInWithSSO(t *testing.T, browser context.Context, r dev.RegionManifest, login dev.LoginManifest) {
 	t.Helper()
-	begin(t, browser, r.LoginURL, login.Email)
+	startSignIn(t, browser, r.LoginURL, login.Email)
 	authenticate(t, browser, login)
 }
 
-// visitor opens a browser and signs somebody in.
-func visitor(t *testing.T, r dev.RegionManifest, email, name string) context.Context {
+// newSignedInBrowser opens a browser and signs somebody in.
+func newSignedInBrowser(t *testing.T, r dev.RegionManifest, email, name string) context.Context {
 	t.Helper()
 	browser := newBrowser(t)
-	enter(t, browser, r, login(t, email))
-	awaitText(t, browser, home(r)+"/", name)
+	signInWithSSO(t, browser, r, demoUser(t, email))
+	awaitText(t, browser, homeURL(r)+"/", name)
 	return browser
 }
 
-// answer goes to the callback of the sign-in whose provider page is open, with what a provider would send; the state and the
+// sendCallback goes to the callback of the sign-in whose provider page is open, with what a provider would send; the state and the
 // issuer are added.
-func answer(t *testing.T, browser context.Context, values url.Values) {
+func sendCallback(t *testing.T, browser context.Context, values url.Values) {
 	t.Helper()
-	asked := request(t, browser)
-	values.Set("state", asked.Get("state"))
+	query := authorizationRequest(t, browser)
+	values.Set("state", query.Get("state"))
 	values.Set("iss", laptop.IdP.Issuer)
-	step(t, browser, "answer", chromedp.Navigate(asked.Get("redirect_uri")+"?"+values.Encode()))
+	step(t, browser, "answer", chromedp.Navigate(query.Get("redirect_uri")+"?"+values.Encode()))
 }
 
-// request reads the authorization request from the address of the provider's page.
-func request(t *testing.T, browser context.Context) url.Values {
+// authorizationRequest reads the authorization request from the address of the provider's page.
+func authorizationRequest(t *testing.T, browser context.Context) url.Values {
 	t.Helper()
-	place, _ := shown(browser)
-	u, err := url.Parse(place)
+	location, _ := currentPage(browser)
+	u, err := url.Parse(location)
 	if err != nil || u.Query().Get("redirect_uri") == "" {
-		t.Fatalf("%s is no authorization request: %v", place, err)
+		t.Fatalf("%s is no authorization request: %v", location, err)
 	}
 	return u.Query()
 }
 
-func login(t *testing.T, email string) dev.LoginManifest {
+func demoUser(t *testing.T, email string) dev.LoginManifest {
 	t.Helper()
 	for _, l := range laptop.IdP.Users {
 		if l.Email == email {
@@ -244,19 +244,19 @@ func setActive(t *testing.T, o dev.OrganizationManifest, userName string, active
 			ID string `json:"id"`
 		}
 	}
-	call(t, o, http.MethodGet, "/Users?filter=userName%20eq%20%22"+userName+"%22", nil, &found)
+	callSCIM(t, o, http.MethodGet, "/Users?filter=userName%20eq%20%22"+userName+"%22", nil, &found)
 	if len(found.Resources) != 1 {
 		t.Fatalf("found %d users %s", len(found.Resources), userName)
 	}
-	call(t, o, http.MethodPatch, "/Users/"+found.Resources[0].ID, map[string]any{
+	callSCIM(t, o, http.MethodPatch, "/Users/"+found.Resources[0].ID, map[string]any{
 		"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
 		"Operations": []map[string]any{{"op": "replace", "path": "active", "value": active}},
 	}, nil)
 }
 
-func call(t *testing.T, o dev.OrganizationManifest, method, path string, body, answer any) {
+func callSCIM(t *testing.T, o dev.OrganizationManifest, method, path string, body, out any) {
 	t.Helper()
-	if err := (region.API{Client: client, Base: o.SCIM.Base, Token: o.SCIM.Token}).Do(t.Context(), method, path, body, answer); err != nil {
+	if err := (region.API{Client: client, Base: o.SCIM.Base, Token: o.SCIM.Token}).Do(t.Context(), method, path, body, out); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"domicile/test/region"
 )
 
-func TestManifest_namesEverything(t *testing.T) {
+func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
 	if err := laptop.reload(); err != nil {
 		t.Fatal(err)
 	}
@@ -45,40 +45,40 @@ func TestManifest_namesEverything(t *testing.T) {
 }
 
 // The demo people arrive in groups that lead to teams, and one group to a role, as the printed command tells.
-func TestDemo_groupsLeadToTeams(t *testing.T) {
+func TestDemo_mapsGroupsToTeams(t *testing.T) {
 	_, command, found := strings.Cut(laptop.out.String(), "bin/domicile explain ")
 	if !found {
 		t.Fatal("no command is named that explains")
 	}
 	command, _, _ = strings.Cut(command, "\n")
-	told, err := exec.Command(laptop.binary, append([]string{"explain"}, strings.Fields(command)...)...).CombinedOutput()
+	out, err := exec.Command(laptop.binary, append([]string{"explain"}, strings.Fields(command)...)...).CombinedOutput()
 	if err != nil {
-		t.Fatalf("explain %s: %v: %s", command, err, told)
+		t.Fatalf("explain %s: %v: %s", command, err, out)
 	}
 	for _, want := range []string{`administrator by group "IT"`, `team Engineering`} {
-		if !strings.Contains(string(told), want) {
-			t.Errorf("explain %s does not say %q:\n%s", command, want, told)
+		if !strings.Contains(string(out), want) {
+			t.Errorf("explain %s does not say %q:\n%s", command, want, out)
 		}
 	}
 }
 
-func TestToken_ofAnotherRegionIsToldWhereToGo(t *testing.T) {
+func TestToken_wrongRegionErrorNamesCorrectRegion(t *testing.T) {
 	us, eu := laptop.Regions[0], laptop.Regions[1]
-	status, answer := create(t, eu.Organizations[0].SCIM.Base, us.Organizations[0].SCIM.Token, "stray@acme.example")
-	if status != http.StatusUnauthorized || !strings.Contains(answer, us.URL) || !strings.Contains(answer, "urn:ietf:params:scim:api:messages:2.0:Error") {
-		t.Errorf("status %d, answer %s; want a SCIM 401 that names %s", status, answer, us.URL)
+	status, body := createUser(t, eu.Organizations[0].SCIM.Base, us.Organizations[0].SCIM.Token, "stray@acme.example")
+	if status != http.StatusUnauthorized || !strings.Contains(body, us.URL) || !strings.Contains(body, "urn:ietf:params:scim:api:messages:2.0:Error") {
+		t.Errorf("status %d, answer %s; want a SCIM 401 that names %s", status, body, us.URL)
 	}
 }
 
-func TestKilledNode_isNotFeltAndStaysDead(t *testing.T) {
+func TestKilledNode_causesNoErrorsAndIsNotRestarted(t *testing.T) {
 	us := laptop.Regions[0]
 	o := us.Organizations[0]
-	if err := laptop.control("kill", "us-2"); err != nil {
+	if err := laptop.controlNode("kill", "us-2"); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 30 {
-		if status, answer := create(t, o.SCIM.Base, o.SCIM.Token, fmt.Sprintf("kill-%d@acme.example", i)); status != http.StatusCreated {
-			t.Fatalf("create %d through the balancer: status %d: %s", i, status, answer)
+		if status, body := createUser(t, o.SCIM.Base, o.SCIM.Token, fmt.Sprintf("kill-%d@acme.example", i)); status != http.StatusCreated {
+			t.Fatalf("create %d through the balancer: status %d: %s", i, status, body)
 		}
 	}
 	if err := laptop.reload(); err != nil {
@@ -87,7 +87,7 @@ func TestKilledNode_isNotFeltAndStaysDead(t *testing.T) {
 	if pid := laptop.Regions[0].Nodes[1].PID; pid != 0 {
 		t.Errorf("us-2 came back by itself as %d", pid)
 	}
-	if err := laptop.control("restart", "us-2"); err != nil {
+	if err := laptop.controlNode("restart", "us-2"); err != nil {
 		t.Fatal(err)
 	}
 	awaitReady(t, us.Nodes[1].Ops)
@@ -95,8 +95,8 @@ func TestKilledNode_isNotFeltAndStaysDead(t *testing.T) {
 
 func TestSecondStart_keepsTheData(t *testing.T) {
 	o := laptop.Regions[1].Organizations[0]
-	if status, answer := create(t, o.SCIM.Base, o.SCIM.Token, "kept@nordwind.example"); status != http.StatusCreated {
-		t.Fatalf("status %d: %s", status, answer)
+	if status, body := createUser(t, o.SCIM.Base, o.SCIM.Token, "kept@nordwind.example"); status != http.StatusCreated {
+		t.Fatalf("status %d: %s", status, body)
 	}
 	if err := laptop.stop(); err != nil {
 		t.Fatal(err)
@@ -104,11 +104,11 @@ func TestSecondStart_keepsTheData(t *testing.T) {
 	if err := laptop.start(); err != nil {
 		t.Fatal(err)
 	}
-	again := laptop.Regions[1].Organizations[0]
-	if again.ID != o.ID || again.SCIM.Token != o.SCIM.Token {
-		t.Errorf("the organization was %+v and is %+v", o, again)
+	restarted := laptop.Regions[1].Organizations[0]
+	if restarted.ID != o.ID || restarted.SCIM.Token != o.SCIM.Token {
+		t.Errorf("the organization was %+v and is %+v", o, restarted)
 	}
-	if status, _ := create(t, again.SCIM.Base, again.SCIM.Token, "KEPT@nordwind.example"); status != http.StatusConflict {
+	if status, _ := createUser(t, restarted.SCIM.Base, restarted.SCIM.Token, "KEPT@nordwind.example"); status != http.StatusConflict {
 		t.Errorf("status %d for a user that was there before the restart, want 409", status)
 	}
 	if err := laptop.stop(); err != nil {
@@ -122,7 +122,7 @@ func TestSecondStart_keepsTheData(t *testing.T) {
 	}
 }
 
-func TestSecondCommand_onTheSameDirectoryIsRefused(t *testing.T) {
+func TestSecondCommand_failsOnSameDirectory(t *testing.T) {
 	err := region.Run(t.Context(), laptop.binary, "dev", "--data", laptop.dir, "--base-port", "34000")
 	if err == nil || !strings.Contains(err.Error(), "another dev command runs") {
 		t.Errorf("error is %v", err)

@@ -42,7 +42,7 @@ func run(m *testing.M) int {
 		return 1
 	}
 	code := m.Run()
-	endBrowser()
+	closeBrowser()
 	if err := laptop.stop(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
@@ -63,7 +63,7 @@ type installation struct {
 func (i *installation) start(args ...string) error {
 	if i.base == 0 {
 		var err error
-		if i.base, err = port.Laptop(20_000); err != nil {
+		if i.base, err = port.DevBase(20_000); err != nil {
 			return err
 		}
 	}
@@ -102,15 +102,15 @@ func (i *installation) stop() error {
 	return nil
 }
 
-func (i *installation) control(action, node string) error {
+func (i *installation) controlNode(action, node string) error {
 	return region.Run(context.Background(), i.binary, "dev", action, node, "--data", i.dir)
 }
 
 // client speaks for an API client; names below localhost go to loopback, as browsers have it.
 var client = region.NewClient()
 
-// create provisions a user through a URL below an organization's SCIM base.
-func create(t *testing.T, base, token, userName string) (int, string) {
+// createUser provisions a user through a URL below an organization's SCIM base.
+func createUser(t *testing.T, base, token, userName string) (int, string) {
 	t.Helper()
 	body := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": userName}
 	status, raw, err := region.Call(t.Context(), client, http.MethodPost, base+"/Users", token, "application/scim+json", body)

@@ -41,8 +41,8 @@ func (c *consumer) start(t *testing.T) {
 
 func (c *consumer) kill() { _, _ = c.process.Process.Kill(), c.process.Wait() }
 
-// consumers are the mirrors in each language that there is here.
-func consumers(t *testing.T, r dev.RegionManifest) []*consumer {
+// startConsumers are the mirrors in each language that there is here.
+func startConsumers(t *testing.T, r dev.RegionManifest) []*consumer {
 	t.Helper()
 	dir := t.TempDir()
 	binary := filepath.Join(dir, "mirror")
@@ -53,13 +53,13 @@ func consumers(t *testing.T, r dev.RegionManifest) []*consumer {
 	if python, err := exec.LookPath("python3"); err == nil {
 		all = append(all, &consumer{name: "Python", command: []string{python, examples + "/mirror/mirror.py"}})
 	}
-	var made struct {
+	var created struct {
 		Key string `json:"key"`
 	}
-	operate(t, r, http.MethodPost, "/keys", map[string]any{"name": "Mirror", "rights": []string{"events:read"}}, &made)
+	callAsOperator(t, r, http.MethodPost, "/keys", map[string]any{"name": "Mirror", "rights": []string{"events:read"}}, &created)
 	for _, c := range all {
 		c.file = filepath.Join(dir, c.name+".json")
-		c.env = []string{"MIRROR_API=" + r.URL + "/api/v1", "MIRROR_KEY=" + made.Key, "MIRROR_FILE=" + c.file}
+		c.env = []string{"MIRROR_API=" + r.URL + "/api/v1", "MIRROR_KEY=" + created.Key, "MIRROR_FILE=" + c.file}
 		c.start(t)
 		t.Cleanup(c.kill)
 	}
@@ -96,42 +96,42 @@ func (c *consumer) rows() map[string]string {
 	return rows
 }
 
-// listed returns what the lists of a region's API say, by the rows of a mirror.
-func listed(t *testing.T, r dev.RegionManifest) map[string]string {
+// listRows returns what the lists of a region's API say, by the rows of a mirror.
+func listRows(t *testing.T, r dev.RegionManifest) map[string]string {
 	t.Helper()
 	rows := make(map[string]string)
 	var organizations struct{ Organizations []api.Organization }
-	operate(t, r, http.MethodGet, "/organizations", nil, &organizations)
+	callAsOperator(t, r, http.MethodGet, "/organizations", nil, &organizations)
 	for _, o := range organizations.Organizations {
 		rows[o.ID+"/organization//"] = o.Name
 		path := "/organizations/" + o.ID
-		pages(t, r, path+"/connections", func(page api.Connections) {
+		forEachPage(t, r, path+"/connections", func(page api.Connections) {
 			for _, c := range page.Connections {
 				rows[o.ID+"/connection/"+c.ID+"/"] = fmt.Sprint(c.Issuer, " ", c.Enabled)
 			}
 		})
-		pages(t, r, path+"/users", func(page struct{ Users []api.User }) {
+		forEachPage(t, r, path+"/users", func(page struct{ Users []api.User }) {
 			for _, u := range page.Users {
 				rows[o.ID+"/user//"+u.ID] = fmt.Sprint(u.UserName, " ", u.Active, " ", u.DisplayName)
 				if u.Role != "" {
 					rows[o.ID+"/role//"+u.ID] = u.Role + strings.Join(u.Roles, " ")
 				}
 				var one api.UserWithGroups
-				operate(t, r, http.MethodGet, path+"/users/"+u.ID, nil, &one)
+				callAsOperator(t, r, http.MethodGet, path+"/users/"+u.ID, nil, &one)
 				for _, g := range one.Groups {
 					rows[o.ID+"/group.member/"+g.ID+"/"+u.ID] = ""
 				}
 			}
 		})
-		pages(t, r, path+"/groups", func(page struct{ Groups []api.Group }) {
+		forEachPage(t, r, path+"/groups", func(page struct{ Groups []api.Group }) {
 			for _, g := range page.Groups {
 				rows[o.ID+"/group/"+g.ID+"/"] = g.DisplayName
 			}
 		})
-		pages(t, r, path+"/teams", func(page struct{ Teams []api.Team }) {
+		forEachPage(t, r, path+"/teams", func(page struct{ Teams []api.Team }) {
 			for _, team := range page.Teams {
 				rows[o.ID+"/team/"+team.ID+"/"] = team.Name
-				pages(t, r, path+"/teams/"+team.ID+"/members", func(page struct{ Members []api.TeamMember }) {
+				forEachPage(t, r, path+"/teams/"+team.ID+"/members", func(page struct{ Members []api.TeamMember }) {
 					for _, m := range page.Members {
 						rows[o.ID+"/team.member/"+team.ID+"/"+m.ID] = m.Role
 					}
@@ -142,8 +142,8 @@ func listed(t *testing.T, r dev.RegionManifest) map[string]string {
 	return rows
 }
 
-// pages reads a list to its end.
-func pages[Page any](t *testing.T, r dev.RegionManifest, path string, take func(Page)) {
+// forEachPage reads a list to its end.
+func forEachPage[Page any](t *testing.T, r dev.RegionManifest, path string, visit func(Page)) {
 	t.Helper()
 	for token := "first"; token != ""; {
 		var raw json.RawMessage
@@ -153,20 +153,20 @@ func pages[Page any](t *testing.T, r dev.RegionManifest, path string, take func(
 		if token == "first" {
 			query = ""
 		}
-		operate(t, r, http.MethodGet, path+query, nil, &raw)
+		callAsOperator(t, r, http.MethodGet, path+query, nil, &raw)
 		if err := json.Unmarshal(raw, &page); err != nil {
 			t.Fatal(err)
 		}
 		if err := json.Unmarshal(raw, &next); err != nil {
 			t.Fatal(err)
 		}
-		take(page)
+		visit(page)
 		token = next.NextPageToken
 	}
 }
 
-// same waits until a mirror has what the lists say.
-func (c *consumer) same(t *testing.T, after string, want map[string]string) {
+// awaitRows waits until a mirror has what the lists say.
+func (c *consumer) awaitRows(t *testing.T, after string, want map[string]string) {
 	t.Helper()
 	for deadline := time.Now().Add(60 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		got := c.rows()
@@ -175,8 +175,8 @@ func (c *consumer) same(t *testing.T, after string, want map[string]string) {
 		}
 		if time.Now().After(deadline) {
 			for _, row := range slices.Sorted(maps.Keys(want)) {
-				if value, there := got[row]; !there || value != want[row] {
-					t.Errorf("%s, after %s: %s is %q (there: %v), want %q", c.name, after, row, value, there, want[row])
+				if value, ok := got[row]; !ok || value != want[row] {
+					t.Errorf("%s, after %s: %s is %q (there: %v), want %q", c.name, after, row, value, ok, want[row])
 				}
 			}
 			t.Fatalf("%s, after %s: %d rows, want %d", c.name, after, len(got), len(want))
@@ -184,79 +184,79 @@ func (c *consumer) same(t *testing.T, after string, want map[string]string) {
 	}
 }
 
-// TestMirrors: the consumers of the examples know what the API's lists say, whatever happens to people and to them.
-func TestMirrors(t *testing.T) {
+// TestMirrors_convergeWithAPI: the consumers of the examples know what the API's lists say, whatever happens to people and to them.
+func TestMirrors_convergeWithAPI(t *testing.T) {
 	us := laptop.Regions[0]
 	acme := us.Organizations[0]
-	all := consumers(t, us)
-	same := func(after string) {
+	all := startConsumers(t, us)
+	awaitAll := func(after string) {
 		t.Helper()
-		want := listed(t, us)
+		want := listRows(t, us)
 		for _, c := range all {
-			c.same(t, after, want)
+			c.awaitRows(t, after, want)
 		}
 	}
-	same("the start")
+	awaitAll("the start")
 
 	ids, domain := make(map[string]string), fmt.Sprintf("@%d.example", time.Now().UnixNano()) // new people each time that the test runs
 	provision := func(names ...string) {
 		t.Helper()
 		for _, name := range names {
-			var made struct{ ID string }
-			call(t, acme, http.MethodPost, "/Users", map[string]any{
+			var created struct{ ID string }
+			callSCIM(t, acme, http.MethodPost, "/Users", map[string]any{
 				"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": name + domain, "displayName": name, "active": true,
-			}, &made)
-			ids[name] = made.ID
+			}, &created)
+			ids[name] = created.ID
 		}
 	}
 	provision("first", "second", "third")
 	var group struct{ ID string }
-	call(t, acme, http.MethodPost, "/Groups", map[string]any{
+	callSCIM(t, acme, http.MethodPost, "/Groups", map[string]any{
 		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": "Mirrored" + domain,
 		"members": []map[string]any{{"value": ids["first"]}, {"value": ids["second"]}},
 	}, &group)
 	path := "/organizations/" + acme.ID
 	var team api.Team
-	operate(t, us, http.MethodPost, path+"/teams", map[string]any{"name": "By hand" + domain}, &team)
-	operate(t, us, http.MethodPut, path+"/teams/"+team.ID+"/members/"+ids["third"], map[string]any{"role": "administrator"}, nil)
-	operate(t, us, http.MethodPut, path+"/users/"+ids["third"]+"/roles/owner", map[string]any{}, nil)
-	same("people, a group and a team came")
+	callAsOperator(t, us, http.MethodPost, path+"/teams", map[string]any{"name": "By hand" + domain}, &team)
+	callAsOperator(t, us, http.MethodPut, path+"/teams/"+team.ID+"/members/"+ids["third"], map[string]any{"role": "administrator"}, nil)
+	callAsOperator(t, us, http.MethodPut, path+"/users/"+ids["third"]+"/roles/owner", map[string]any{}, nil)
+	awaitAll("people, a group and a team came")
 
 	for _, c := range all {
 		provision("before " + c.name)
 		c.kill()
 	}
 	provision("meanwhile")
-	operate(t, us, http.MethodPatch, path+"/teams/"+team.ID, map[string]any{"name": "Renamed" + domain}, nil)
+	callAsOperator(t, us, http.MethodPatch, path+"/teams/"+team.ID, map[string]any{"name": "Renamed" + domain}, nil)
 	setActive(t, acme, "first"+domain, false)
-	call(t, acme, http.MethodDelete, "/Users/"+ids["second"], nil, nil)
+	callSCIM(t, acme, http.MethodDelete, "/Users/"+ids["second"], nil, nil)
 	for _, c := range all {
 		c.start(t)
 	}
-	same("they were killed, and people deactivated and deleted")
+	awaitAll("they were killed, and people deactivated and deleted")
 
 	for _, c := range all {
 		c.kill()
 	}
 	for i := range 150 { // more than is kept of an organization's events
-		call(t, acme, http.MethodPatch, "/Users/"+ids["third"], map[string]any{
+		callSCIM(t, acme, http.MethodPatch, "/Users/"+ids["third"], map[string]any{
 			"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
 			"Operations": []map[string]any{{"op": "replace", "path": "title", "value": fmt.Sprint(i, strings.Repeat("x", 60_000))}},
 		}, nil)
 	}
-	call(t, acme, http.MethodDelete, "/Groups/"+group.ID, nil, nil)
+	callSCIM(t, acme, http.MethodDelete, "/Groups/"+group.ID, nil, nil)
 	for _, c := range all {
-		_, raw, err := region.Call(t.Context(), client, http.MethodGet, us.URL+"/api/v1/events?after="+c.next(t), us.OperatorToken, "", nil)
+		_, raw, err := region.Call(t.Context(), client, http.MethodGet, us.URL+"/api/v1/events?after="+c.cursor(t), us.OperatorToken, "", nil)
 		if err != nil || !strings.Contains(string(raw), `"status":410`) {
 			t.Errorf("%s did not miss events: %.300s, %v", c.name, raw, err)
 		}
 		c.start(t)
 	}
-	same("they were away for too long")
+	awaitAll("they were away for too long")
 }
 
-// next is where a mirror goes on.
-func (c *consumer) next(t *testing.T) string {
+// cursor is where a mirror goes on.
+func (c *consumer) cursor(t *testing.T) string {
 	t.Helper()
 	var mirror struct{ Next string }
 	text, err := os.ReadFile(c.file)
@@ -270,7 +270,7 @@ func (c *consumer) next(t *testing.T) string {
 }
 
 // The receiver of the examples takes what is signed with its secret, and nothing else.
-func TestWebhook_receiver(t *testing.T) {
+func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		return // as the mirror in Python
@@ -281,32 +281,32 @@ func TestWebhook_receiver(t *testing.T) {
 		t.Fatal(err)
 	}
 	address := free[0]
-	var made api.CreatedWebhook
-	operate(t, us, http.MethodPost, "/webhooks", map[string]any{"name": "Example", "url": "http://" + address + "/"}, &made)
+	var created api.CreatedWebhook
+	callAsOperator(t, us, http.MethodPost, "/webhooks", map[string]any{"name": "Example", "url": "http://" + address + "/"}, &created)
 	process := exec.Command(python, examples+"/webhook.py", address[strings.LastIndex(address, ":")+1:])
-	process.Env, process.Stderr = append(os.Environ(), "WEBHOOK_SECRET="+string(made.Secret)), os.Stderr
+	process.Env, process.Stderr = append(os.Environ(), "WEBHOOK_SECRET="+string(created.Secret)), os.Stderr
 	if err := process.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _, _ = process.Process.Kill(), process.Wait() })
-	deliver := func() (tried api.Delivery) {
-		operate(t, us, http.MethodPost, "/webhooks/"+made.ID+"/test", nil, &tried)
-		return tried
+	deliver := func() (delivery api.Delivery) {
+		callAsOperator(t, us, http.MethodPost, "/webhooks/"+created.ID+"/test", nil, &delivery)
+		return delivery
 	}
 	deadline := time.Now().Add(60 * time.Second)
-	for tried := deliver(); tried.Status != http.StatusNoContent; tried = deliver() {
-		if tried.Status != 0 || time.Now().After(deadline) { // 0: it does not listen yet
-			t.Fatalf("a test is answered %+v", tried)
+	for delivery := deliver(); delivery.Status != http.StatusNoContent; delivery = deliver() {
+		if delivery.Status != 0 || time.Now().After(deadline) { // 0: it does not listen yet
+			t.Fatalf("a test is answered %+v", delivery)
 		}
 		time.Sleep(time.Second)
 	}
-	operate(t, us, http.MethodPost, "/webhooks/"+made.ID+"/rotate-secret", nil, nil)
-	if tried := deliver(); tried.Status != http.StatusNoContent {
-		t.Errorf("with two signatures: %+v", tried)
+	callAsOperator(t, us, http.MethodPost, "/webhooks/"+created.ID+"/rotate-secret", nil, nil)
+	if delivery := deliver(); delivery.Status != http.StatusNoContent {
+		t.Errorf("with two signatures: %+v", delivery)
 	}
-	operate(t, us, http.MethodPost, "/webhooks/"+made.ID+"/finish-rotation", nil, nil)
-	if tried := deliver(); tried.Status != http.StatusUnauthorized {
-		t.Errorf("with another secret: %+v", tried)
+	callAsOperator(t, us, http.MethodPost, "/webhooks/"+created.ID+"/finish-rotation", nil, nil)
+	if delivery := deliver(); delivery.Status != http.StatusUnauthorized {
+		t.Errorf("with another secret: %+v", delivery)
 	}
-	operate(t, us, http.MethodDelete, "/webhooks/"+made.ID, nil, nil)
+	callAsOperator(t, us, http.MethodDelete, "/webhooks/"+created.ID, nil, nil)
 }

@@ -14,19 +14,19 @@ import (
 )
 
 // Somebody whom the provider knows and the organization never provisioned is turned away kindly, and finds the way back.
-func TestBrowser_notProvisioned(t *testing.T) {
+func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
 	us := laptop.Regions[0]
 	browser := newBrowser(t)
-	enter(t, browser, us, login(t, "mallory@acme.example"))
-	awaitText(t, browser, home(us)+"/signin-oidc/", "ask your administrator for access")
+	signInWithSSO(t, browser, us, demoUser(t, "mallory@acme.example"))
+	awaitText(t, browser, homeURL(us)+"/signin-oidc/", "ask your administrator for access")
 	screenshot(t, browser, "not-provisioned")
-	follow(t, browser, "back to sign-in", `a.button`)
+	clickAndWait(t, browser, "back to sign-in", `a.button`)
 	awaitText(t, browser, us.LoginURL, "Work e-mail")
 }
 
 // The provider answers with an error: the page says which of the two sides has to act, shows nothing of what came, and its
 // button leads to the provider again.
-func TestBrowser_providerAnswersWithAnError(t *testing.T) {
+func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 	us := laptop.Regions[0]
 	tests := []struct{ code, text string }{
 		{"access_denied", "denied or that the sign-in was cancelled"},
@@ -36,43 +36,43 @@ func TestBrowser_providerAnswersWithAnError(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.code, func(t *testing.T) {
 			browser := newBrowser(t)
-			begin(t, browser, us.LoginURL, "ada@acme.example")
-			answer(t, browser, url.Values{"error": {tt.code}, "error_description": {"<h1>Call +1 555 0100</h1>"}})
-			awaitText(t, browser, home(us)+"/signin-oidc/", tt.text)
-			if _, text := shown(browser); strings.Contains(text, "555") {
+			startSignIn(t, browser, us.LoginURL, "ada@acme.example")
+			sendCallback(t, browser, url.Values{"error": {tt.code}, "error_description": {"<h1>Call +1 555 0100</h1>"}})
+			awaitText(t, browser, homeURL(us)+"/signin-oidc/", tt.text)
+			if _, text := currentPage(browser); strings.Contains(text, "555") {
 				t.Errorf("the page repeats the provider:\n%s", text)
 			}
 			screenshot(t, browser, tt.code)
-			follow(t, browser, "try again", `form button.primary`)
+			clickAndWait(t, browser, "try again", `form button.primary`)
 			awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
-			authenticate(t, browser, login(t, "ada@acme.example"))
-			awaitText(t, browser, home(us)+"/", "Ada Byron")
+			authenticate(t, browser, demoUser(t, "ada@acme.example"))
+			awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 		})
 	}
 }
 
 // A person is at the provider for longer than the sign-in transaction's cookie lives, or comes back to it the next day: the callback
 // brings nothing that it belongs to. A new attempt begins by itself, and the provider knows the person by now.
-func TestBrowser_expiredState(t *testing.T) {
+func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 	us := laptop.Regions[0]
 	browser := newBrowser(t)
-	ada := login(t, "ada@acme.example")
-	begin(t, browser, us.LoginURL, ada.Email)
-	if n := forget(t, browser, us.LoginURL, "domicile_tx_"); n == 0 {
+	ada := demoUser(t, "ada@acme.example")
+	startSignIn(t, browser, us.LoginURL, ada.Email)
+	if n := deleteCookies(t, browser, us.LoginURL, "domicile_tx_"); n == 0 {
 		t.Fatal("the sign-in left no cookie to lose")
 	}
 	authenticate(t, browser, ada)
-	awaitText(t, browser, home(us)+"/", "Ada Byron")
+	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 }
 
 // A callback comes again after it succeeded, as it was, or by "back" to the provider, which answers once more: the person goes on
 // to where the sign-in led.
-func TestBrowser_replayedCallback(t *testing.T) {
+func TestBrowser_handlesReplayedCallback(t *testing.T) {
 	us := laptop.Regions[0]
 	browser := newBrowser(t)
-	callbacks := visits(t, browser, home(us)+"/signin-oidc/")
-	enter(t, browser, us, login(t, "ada@acme.example"))
-	awaitText(t, browser, home(us)+"/", "Ada Byron")
+	callbacks := recordRequests(t, browser, homeURL(us)+"/signin-oidc/")
+	signInWithSSO(t, browser, us, demoUser(t, "ada@acme.example"))
+	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 	seen := callbacks()
 	if len(seen) != 1 {
 		t.Fatalf("the browser came to callbacks %q", seen)
@@ -80,9 +80,9 @@ func TestBrowser_replayedCallback(t *testing.T) {
 
 	// The page before is the provider's, which knows the browser by now and sends it on with another code.
 	step(t, browser, "go back", chromedp.NavigateBack())
-	awaitText(t, browser, home(us)+"/", "Ada Byron")
+	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 	step(t, browser, "the first callback again", chromedp.Navigate(seen[0]))
-	awaitText(t, browser, home(us)+"/", "Ada Byron")
+	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 
 	// A browser that took no part is asked who it is.
 	other := newBrowser(t)
@@ -90,15 +90,15 @@ func TestBrowser_replayedCallback(t *testing.T) {
 	awaitText(t, other, laptop.IdP.Issuer, "Demo identity provider")
 }
 
-// forget deletes the cookies of a page whose names begin so, and tells how many.
-func forget(t *testing.T, browser context.Context, page, prefix string) (n int) {
+// deleteCookies deletes the cookies of a page whose names begin so, and tells how many.
+func deleteCookies(t *testing.T, browser context.Context, page, prefix string) (n int) {
 	t.Helper()
 	step(t, browser, "lose cookies", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
-		kept, err := cdp.Call(ctx, tab, network.GetCookies, network.GetCookiesParams{URLs: []string{page}})
+		jar, err := cdp.Call(ctx, tab, network.GetCookies, network.GetCookiesParams{URLs: []string{page}})
 		if err != nil {
 			return err
 		}
-		for _, cookie := range kept.Cookies {
+		for _, cookie := range jar.Cookies {
 			if !strings.HasPrefix(cookie.Name, prefix) {
 				continue
 			}
@@ -112,8 +112,8 @@ func forget(t *testing.T, browser context.Context, page, prefix string) (n int) 
 	return n
 }
 
-// visits notes the addresses with a prefix that a browser asks for from now on.
-func visits(t *testing.T, browser context.Context, prefix string) func() []string {
+// recordRequests notes the addresses with a prefix that a browser asks for from now on.
+func recordRequests(t *testing.T, browser context.Context, prefix string) func() []string {
 	t.Helper()
 	var mu sync.Mutex
 	var seen []string

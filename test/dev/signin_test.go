@@ -18,19 +18,19 @@ import (
 )
 
 // A person types an address, picks the other region, and signs in there: the address comes along.
-func TestBrowser_regionSwitch(t *testing.T) {
+func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
 	us, eu := laptop.Regions[0], laptop.Regions[1]
 	browser := newBrowser(t)
 	step(t, browser, "open the sign-in page", chromedp.Navigate(eu.LoginURL))
 	awaitText(t, browser, eu.LoginURL, "Hosted in European Union")
 	screenshot(t, browser, "login")
 	step(t, browser, "choose the other region", chromedp.SendKeys(inputEmail, "ada@acme.example"))
-	follow(t, browser, "choose the other region", `button.region`)
+	clickAndWait(t, browser, "choose the other region", `button.region`)
 	awaitText(t, browser, us.LoginURL, "Hosted in United States")
 	step(t, browser, "press Enter", chromedp.SendKeys(inputEmail, "\r"))
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
-	authenticate(t, browser, login(t, "ada@acme.example"))
-	awaitText(t, browser, home(us)+"/", "Ada Byron")
+	authenticate(t, browser, demoUser(t, "ada@acme.example"))
+	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 	screenshot(t, browser, "home")
 
 	// The organization's own link needs no address; the provider knows the browser by now.
@@ -38,52 +38,52 @@ func TestBrowser_regionSwitch(t *testing.T) {
 	step(t, browser, "open the organization's link", chromedp.Navigate(link))
 	awaitText(t, browser, link, "Sign in to Acme")
 	screenshot(t, browser, "login-organization")
-	follow(t, browser, "continue", buttonStart)
-	awaitText(t, browser, home(us)+"/", "Ada Byron")
+	clickAndWait(t, browser, "continue", buttonStart)
+	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 }
 
 // The page of the person's own region says nothing else to an address of another region than to one of nowhere, and leads on.
-func TestBrowser_wrongRegion(t *testing.T) {
+func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 	us, eu := laptop.Regions[0], laptop.Regions[1]
 	browser := newBrowser(t)
-	told := func(email string) string {
+	pageTextFor := func(email string) string {
 		step(t, browser, "open the sign-in page", chromedp.Navigate(us.LoginURL))
-		address(t, browser, email)
+		submitEmail(t, browser, email)
 		awaitText(t, browser, us.LoginURL+"/start", "Single sign-on is not set up for this address in this region")
-		_, text := shown(browser)
+		_, text := currentPage(browser)
 		return text
 	}
-	there := told("emmy@nordwind.example")
+	otherRegion := pageTextFor("emmy@nordwind.example")
 	screenshot(t, browser, "wrong-region")
-	if nobody, nowhere := told("nobody@nordwind.example"), told("emmy@nowhere.example"); nobody != there || nowhere != there {
-		t.Errorf("a person of the EU is told\n%s\nnobody of her organization\n%s\nan address of nowhere\n%s", there, nobody, nowhere)
+	if unknownUser, unknownDomain := pageTextFor("nobody@nordwind.example"), pageTextFor("emmy@nowhere.example"); unknownUser != otherRegion || unknownDomain != otherRegion {
+		t.Errorf("a person of the EU is told\n%s\nnobody of her organization\n%s\nan address of nowhere\n%s", otherRegion, unknownUser, unknownDomain)
 	}
-	address(t, browser, "emmy@nordwind.example")
+	submitEmail(t, browser, "emmy@nordwind.example")
 	awaitText(t, browser, us.LoginURL+"/start", "Single sign-on is not set up for this address in this region")
-	follow(t, browser, "choose the region", `button.region`)
+	clickAndWait(t, browser, "choose the region", `button.region`)
 	awaitText(t, browser, eu.LoginURL, "Hosted in European Union")
-	follow(t, browser, "continue", buttonStart)
+	clickAndWait(t, browser, "continue", buttonStart)
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
-	authenticate(t, browser, login(t, "emmy@nordwind.example"))
-	awaitText(t, browser, home(eu)+"/", "Emmy Amalie")
+	authenticate(t, browser, demoUser(t, "emmy@nordwind.example"))
+	awaitText(t, browser, homeURL(eu)+"/", "Emmy Amalie")
 }
 
 // A person is deactivated while the page is open: the next click finds nobody signed in, and signing in again is refused
 // kindly until the organization assigns the person again.
-func TestBrowser_deactivationWhileThePageIsOpen(t *testing.T) {
+func TestBrowser_deactivationEndsOpenSession(t *testing.T) {
 	us := laptop.Regions[0]
 	o := us.Organizations[0]
-	browser := visitor(t, us, "alan@acme.example", "Alan Mathison")
+	browser := newSignedInBrowser(t, us, "alan@acme.example", "Alan Mathison")
 	setActive(t, o, "alan@acme.example", false)
 	step(t, browser, "reload", chromedp.Reload())
 	awaitText(t, browser, us.LoginURL, "Sign in")
-	address(t, browser, "alan@acme.example")
-	awaitText(t, browser, home(us)+"/signin-oidc/", "You don’t have access")
+	submitEmail(t, browser, "alan@acme.example")
+	awaitText(t, browser, homeURL(us)+"/signin-oidc/", "You don’t have access")
 	screenshot(t, browser, "deactivated")
 	setActive(t, o, "alan@acme.example", true)
 	step(t, browser, "open the sign-in page", chromedp.Navigate(us.LoginURL))
-	address(t, browser, "alan@acme.example")
-	awaitText(t, browser, home(us)+"/", "Alan Mathison")
+	submitEmail(t, browser, "alan@acme.example")
+	awaitText(t, browser, homeURL(us)+"/", "Alan Mathison")
 }
 
 // A sign-in is begun at node 1 and finished at node 3. The balancer would choose as it likes, so the browser goes through one of
@@ -93,9 +93,9 @@ func TestBrowser_startsAtOneNodeAndFinishesAtAnother(t *testing.T) {
 	eu := laptop.Regions[1]
 	first, third := eu.Nodes[0], eu.Nodes[2]
 	const starts, signins = `domicile_signin_starts_total{outcome="ok"}`, `domicile_signins_total{outcome="ok"}`
-	started, finished := counter(t, first, starts), counter(t, third, signins)
-	chooser := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-		region, callback := "http://"+r.In.Host == home(eu), strings.HasPrefix(r.In.URL.Path, "/signin-oidc/")
+	started, finished := readCounter(t, first, starts), readCounter(t, third, signins)
+	proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		region, callback := "http://"+r.In.Host == homeURL(eu), strings.HasPrefix(r.In.URL.Path, "/signin-oidc/")
 		switch {
 		case region && callback:
 			r.Out.URL.Host = strings.TrimPrefix(third.URL, "http://")
@@ -104,22 +104,22 @@ func TestBrowser_startsAtOneNodeAndFinishesAtAnother(t *testing.T) {
 		}
 		r.Out.Host = r.In.Host
 	}, ErrorLog: log.New(io.Discard, "", 0)}) // of the browser's own messages, which lead nowhere
-	t.Cleanup(chooser.Close)
+	t.Cleanup(proxy.Close)
 
-	browser := newBrowser(t, chromedp.ProxyServer(chooser.URL), chromedp.Flag("proxy-bypass-list", "<-loopback>"))
-	enter(t, browser, eu, login(t, "otto@nordwind.example"))
-	awaitText(t, browser, home(eu)+"/", "Otto Wilhelm")
+	browser := newBrowser(t, chromedp.ProxyServer(proxy.URL), chromedp.Flag("proxy-bypass-list", "<-loopback>"))
+	signInWithSSO(t, browser, eu, demoUser(t, "otto@nordwind.example"))
+	awaitText(t, browser, homeURL(eu)+"/", "Otto Wilhelm")
 
-	if now := counter(t, first, starts); now != started+1 {
+	if now := readCounter(t, first, starts); now != started+1 {
 		t.Errorf("%s began %v sign-ins, want 1", first.ID, now-started)
 	}
-	if now := counter(t, third, signins); now != finished+1 {
+	if now := readCounter(t, third, signins); now != finished+1 {
 		t.Errorf("%s finished %v sign-ins, want 1", third.ID, now-finished)
 	}
 }
 
-// counter reads one series of a node's metrics, 0 where there is none yet.
-func counter(t *testing.T, n dev.NodeManifest, series string) float64 {
+// readCounter reads one series of a node's metrics, 0 where there is none yet.
+func readCounter(t *testing.T, n dev.NodeManifest, series string) float64 {
 	t.Helper()
 	_, raw, err := region.Call(t.Context(), client, http.MethodGet, n.Ops+"/metrics", "", "", nil)
 	if err != nil {
@@ -138,18 +138,18 @@ func counter(t *testing.T, n dev.NodeManifest, series string) float64 {
 }
 
 // The leader dies between the start of a sign-in and its callback.
-func TestBrowser_leaderDiesDuringSignIn(t *testing.T) {
+func TestBrowser_signInSurvivesLeaderFailure(t *testing.T) {
 	eu := laptop.Regions[1]
 	browser := newBrowser(t)
-	emmy := login(t, "emmy@nordwind.example")
-	begin(t, browser, eu.LoginURL, emmy.Email)
+	emmy := demoUser(t, "emmy@nordwind.example")
+	startSignIn(t, browser, eu.LoginURL, emmy.Email)
 	leader := leaderOf(t, eu)
-	if err := laptop.control("kill", leader.ID); err != nil {
+	if err := laptop.controlNode("kill", leader.ID); err != nil {
 		t.Fatal(err)
 	}
 	authenticate(t, browser, emmy)
-	awaitText(t, browser, home(eu)+"/", "Emmy Amalie")
-	if err := laptop.control("restart", leader.ID); err != nil {
+	awaitText(t, browser, homeURL(eu)+"/", "Emmy Amalie")
+	if err := laptop.controlNode("restart", leader.ID); err != nil {
 		t.Fatal(err)
 	}
 	awaitReady(t, leader.Ops)

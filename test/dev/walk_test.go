@@ -19,10 +19,10 @@ import (
 	"domicile/internal/ui"
 )
 
-// found is what a browser finds on a page.
-type found struct {
+// pageInfo is what a browser finds on a page.
+type pageInfo struct {
 	Status int      `json:"status"`
-	Wide   int      `json:"wide"`  // how far the page reaches, in pixels
+	Width  int      `json:"wide"`  // how far the page reaches, in pixels
 	Texts  []string `json:"texts"` // each piece, but for what people and programs are called
 	Loaded []string `json:"loaded"`
 	Bytes  int      `json:"bytes"`
@@ -30,7 +30,7 @@ type found struct {
 }
 
 // What updates by itself asks for the page again, which counts once. The icon comes when the browser likes, and does not count.
-const findings = `(() => {
+const pageInfoScript = `(() => {
 	const texts = [...document.querySelectorAll("[aria-label], [placeholder]")].flatMap((e) => [e.ariaLabel, e.placeholder]);
 	const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
 	while (walker.nextNode()) if (!walker.currentNode.parentElement.closest("bdi, code, pre, [dir], body [lang]")) texts.push(walker.currentNode.data);
@@ -43,8 +43,8 @@ const findings = `(() => {
 	};
 })()`
 
-// speak tells pages which language the person reads.
-func speak(language string) chromedp.Action[chromedp.Void] {
+// setLanguage tells pages which language the person reads.
+func setLanguage(language string) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{
 			UserAgent: "Mozilla/5.0 (X11; Linux x86_64) Chromium", AcceptLanguage: language,
@@ -53,19 +53,19 @@ func speak(language string) chromedp.Action[chromedp.Void] {
 	})
 }
 
-// complaints collects the errors of a browser's console.
-func complaints(t *testing.T, browser context.Context) func() []string {
+// recordConsoleErrors collects the errors of a browser's console.
+func recordConsoleErrors(t *testing.T, browser context.Context) func() []string {
 	t.Helper()
 	var mu sync.Mutex
-	var said []string
+	var messages []string
 	err := chromedp.Listen(browser, func(event any) {
 		mu.Lock()
 		defer mu.Unlock()
 		switch event := event.(type) {
 		case *runtime.EventExceptionThrown:
-			said = append(said, event.ExceptionDetails.Text)
+			messages = append(messages, event.ExceptionDetails.Text)
 		case *browserlog.EventEntryAdded:
-			said = append(said, event.Entry.Text)
+			messages = append(messages, event.Entry.Text)
 		}
 	})
 	if err != nil {
@@ -74,39 +74,39 @@ func complaints(t *testing.T, browser context.Context) func() []string {
 	return func() []string {
 		mu.Lock()
 		defer mu.Unlock()
-		now := said
-		said = nil
-		return now
+		recent := messages
+		messages = nil
+		return recent
 	}
 }
 
-// enterByMail signs somebody in with a mailed code, and goes on to the console.
-func enterByMail(t *testing.T, browser context.Context, r dev.RegionManifest, email string) {
+// signInByEmail signs somebody in with a mailed code, and goes on to the console.
+func signInByEmail(t *testing.T, browser context.Context, r dev.RegionManifest, email string) {
 	t.Helper()
 	step(t, browser, "open the entrance", chromedp.Navigate(r.LoginURL+"/local?return_to=/console"), chromedp.SetValue(inputEmail, email))
-	follow(t, browser, "ask for a code", `form[action$="/mail"] button`)
-	step(t, browser, "type the code", chromedp.SetValue("#code", mailed(t, email, mailedCode)))
-	follow(t, browser, "type the code", "main form button")
+	clickAndWait(t, browser, "ask for a code", `form[action$="/mail"] button`)
+	step(t, browser, "type the code", chromedp.SetValue("#code", awaitEmail(t, email, emailCode)))
+	clickAndWait(t, browser, "type the code", "main form button")
 }
 
 // Everybody opens each page of their menu, in German, in the dark and on a phone: it is there, fits, is translated, is small, and
 // asks nobody else for anything.
-func TestBrowser_everyMenu(t *testing.T) {
+func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 	us := laptop.Regions[0]
 	acme := "/organizations/" + us.Organizations[0].ID
-	tail := "@" + strings.ToLower(rand.Text()[:8]) + ".example" // others whenever the test is repeated
-	var made []string
+	suffix := "@" + strings.ToLower(rand.Text()[:8]) + ".example" // others whenever the test is repeated
+	var created []string
 	defer func() {
-		for _, path := range made {
-			operate(t, us, http.MethodDelete, path, nil, nil)
+		for _, path := range created {
+			callAsOperator(t, us, http.MethodDelete, path, nil, nil)
 		}
 	}()
 	invite := func(name, role string) (id string) {
 		var user struct {
 			ID string `json:"id"`
 		}
-		operate(t, us, http.MethodPost, acme+"/users", map[string]any{"email": name + tail, "role": role}, &user)
-		made = append(made, acme+"/users/"+user.ID)
+		callAsOperator(t, us, http.MethodPost, acme+"/users", map[string]any{"email": name + suffix, "role": role}, &user)
+		created = append(created, acme+"/users/"+user.ID)
 		return user.ID
 	}
 	invite("owner", "owner")
@@ -116,41 +116,41 @@ func TestBrowser_everyMenu(t *testing.T) {
 		ID  string `json:"id"`
 		URL string `json:"url"`
 	}
-	operate(t, us, http.MethodPost, acme+"/teams", map[string]any{"name": "Walkers" + tail}, &team)
-	made = append(made, acme+"/teams/"+team.ID)
-	operate(t, us, http.MethodPut, acme+"/teams/"+team.ID+"/members/"+invite("leader", "member"), map[string]any{"role": "administrator"}, nil)
-	operate(t, us, http.MethodPost, acme+"/setup-links", map[string]any{"steps": []string{"sign-in", "domains", "directory-sync"}}, &guest)
-	operate(t, us, http.MethodPost, "/console-links", nil, &operator)
+	callAsOperator(t, us, http.MethodPost, acme+"/teams", map[string]any{"name": "Walkers" + suffix}, &team)
+	created = append(created, acme+"/teams/"+team.ID)
+	callAsOperator(t, us, http.MethodPut, acme+"/teams/"+team.ID+"/members/"+invite("leader", "member"), map[string]any{"role": "administrator"}, nil)
+	callAsOperator(t, us, http.MethodPost, acme+"/setup-links", map[string]any{"steps": []string{"sign-in", "domains", "directory-sync"}}, &guest)
+	callAsOperator(t, us, http.MethodPost, "/console-links", nil, &operator)
 
 	first := newBrowser(t)
 	step(t, first, "open the browser", chromedp.Navigate("about:blank"))
-	for _, who := range []struct {
+	for _, viewer := range []struct {
 		role, link string // without a link, they sign in by mail
-		least      int    // pages
+		minPages   int    // pages
 	}{
 		{"owner", "", 15}, {"administrator", "", 5}, {"leader", "", 3}, {"member", "", 2}, {"guest", guest.URL, 3}, {"operator", operator.URL, 7},
 	} {
-		browser, leave := chromedp.NewContext(first, chromedp.WithNewBrowserContext())
-		if who.link == "" {
-			enterByMail(t, browser, us, who.role+tail)
+		browser, closeBrowserContext := chromedp.NewContext(first, chromedp.WithNewBrowserContext())
+		if viewer.link == "" {
+			signInByEmail(t, browser, us, viewer.role+suffix)
 		} else {
-			step(t, browser, "open the link", chromedp.Navigate(who.link))
-			if who.role == "operator" { // a guest comes in at once
-				follow(t, browser, "open the console", "main form button")
+			step(t, browser, "open the link", chromedp.Navigate(viewer.link))
+			if viewer.role == "operator" { // a guest comes in at once
+				clickAndWait(t, browser, "open the console", "main form button")
 			}
 		}
-		walk(t, browser, who.role, home(us), who.least)
-		leave()
+		checkMenuPages(t, browser, viewer.role, homeURL(us), viewer.minPages)
+		closeBrowserContext()
 	}
 }
 
-// walk opens the pages of the menu that is open, and those that people have for themselves.
-func walk(t *testing.T, browser context.Context, role, home string, least int) {
+// checkMenuPages opens the pages of the menu that is open, and those that people have for themselves.
+func checkMenuPages(t *testing.T, browser context.Context, role, home string, minPages int) {
 	t.Helper()
 	german := ui.New().LanguageFor("de", "")
-	complained := complaints(t, browser)
-	step(t, browser, "read German in the dark, on a phone", speak("de"), scheme("dark"), chromedp.EmulateViewport(390, 844))
-	start, err := chromedp.Run(browser, chromedp.Evaluate[found](findings))
+	consoleErrors := recordConsoleErrors(t, browser)
+	step(t, browser, "read German in the dark, on a phone", setLanguage("de"), emulateColorScheme("dark"), chromedp.EmulateViewport(390, 844))
+	start, err := chromedp.Run(browser, chromedp.Evaluate[pageInfo](pageInfoScript))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,29 +159,29 @@ func walk(t *testing.T, browser context.Context, role, home string, least int) {
 		pages = append(pages, home+"/", home+"/account")
 	}
 	pages = slices.DeleteFunc(pages, func(page string) bool { return !strings.HasPrefix(page, home+"/") }) // applications have their own
-	if len(pages) < least {
+	if len(pages) < minPages {
 		t.Errorf("%s has only the pages %v", role, pages)
 	}
 	for _, page := range pages {
-		at := role + " at " + strings.TrimPrefix(page, home)
-		step(t, browser, at, chromedp.Navigate(page))
-		got, err := chromedp.Run(browser, chromedp.Evaluate[found](findings))
+		label := role + " at " + strings.TrimPrefix(page, home)
+		step(t, browser, label, chromedp.Navigate(page))
+		got, err := chromedp.Run(browser, chromedp.Evaluate[pageInfo](pageInfoScript))
 		if err != nil {
-			t.Fatalf("%s: %v", at, err)
+			t.Fatalf("%s: %v", label, err)
 		}
-		if got.Status != http.StatusOK || got.Wide > 390 || len(got.Loaded) > 3 || got.Bytes > 100_000 {
-			t.Errorf("%s: status %d, %d pixels wide, %d bytes in %v", at, got.Status, got.Wide, got.Bytes, got.Loaded)
+		if got.Status != http.StatusOK || got.Width > 390 || len(got.Loaded) > 3 || got.Bytes > 100_000 {
+			t.Errorf("%s: status %d, %d pixels wide, %d bytes in %v", label, got.Status, got.Width, got.Bytes, got.Loaded)
 		}
 		if slices.ContainsFunc(got.Loaded, func(address string) bool { return !strings.HasPrefix(address, home+"/") }) {
-			t.Errorf("%s asks another host: %v", at, got.Loaded)
+			t.Errorf("%s asks another host: %v", label, got.Loaded)
 		}
 		for _, text := range got.Texts {
 			if german.Has(text) && german.Text(text) != text {
-				t.Errorf("%s says %q in English", at, text)
+				t.Errorf("%s says %q in English", label, text)
 			}
 		}
-		if said := complained(); len(said) > 0 {
-			t.Errorf("%s: the browser says %v", at, said)
+		if messages := consoleErrors(); len(messages) > 0 {
+			t.Errorf("%s: the browser says %v", label, messages)
 		}
 	}
 }

@@ -17,40 +17,40 @@ import (
 	"domicile/test/region"
 )
 
-// operate runs a client command against a node.
-func operate(t *testing.T, r *region.Region, node *region.Node, args ...string) error {
+// runCLI runs a client command against a node.
+func runCLI(t *testing.T, r *region.Region, node *region.Node, args ...string) error {
 	t.Helper()
 	return region.Run(t.Context(), binary, append(args, "--url", node.URL, "--token-file", r.OperatorTokenFile())...)
 }
 
-// digest returns the seq and digest on which all nodes agree.
-func digest(t *testing.T, r *region.Region) (seq uint64, digest string) {
+// awaitDigest returns the seq and digest on which all nodes agree.
+func awaitDigest(t *testing.T, r *region.Region) (seq uint64, digest string) {
 	t.Helper()
-	var answers []string
-	var answer struct {
+	var bodies []string
+	var resp struct {
 		Seq    uint64 `json:"seq"`
 		Digest string `json:"digest"`
 	}
 	eventually(t, "all nodes have one digest", func() bool {
-		answers = nil
+		bodies = nil
 		for _, node := range r.Nodes {
-			answers = append(answers, fetch(t.Context(), t, r, node.Ops+"/digest"))
+			bodies = append(bodies, fetch(t.Context(), t, r, node.Ops+"/digest"))
 		}
-		return answers[0] == answers[1] && answers[1] == answers[2]
+		return bodies[0] == bodies[1] && bodies[1] == bodies[2]
 	})
-	if err := json.Unmarshal([]byte(answers[0]), &answer); err != nil {
+	if err := json.Unmarshal([]byte(bodies[0]), &resp); err != nil {
 		t.Fatal(err)
 	}
-	return answer.Seq, answer.Digest
+	return resp.Seq, resp.Digest
 }
 
-// settled is digest once the region has written nothing of its own accord for two seconds: signing keys, what the provider
+// awaitStableDigest is digest once the region has written nothing of its own accord for two seconds: signing keys, what the provider
 // says of itself, uses of sessions.
-func settled(t *testing.T, r *region.Region) (seq uint64, text string) {
+func awaitStableDigest(t *testing.T, r *region.Region) (seq uint64, text string) {
 	t.Helper()
 	since := time.Now()
 	eventually(t, "the region is at rest", func() bool {
-		now, changed := digest(t, r)
+		now, changed := awaitDigest(t, r)
 		if now != seq || changed != text {
 			seq, text, since = now, changed, time.Now()
 		}
@@ -59,21 +59,21 @@ func settled(t *testing.T, r *region.Region) (seq uint64, text string) {
 	return seq, text
 }
 
-func members(t *testing.T, r *region.Region, node *region.Node) []directory.Member {
+func listMembers(t *testing.T, r *region.Region, node *region.Node) []directory.Member {
 	t.Helper()
-	var answer struct {
+	var resp struct {
 		Members []directory.Member `json:"members"`
 	}
-	if err := r.Admin(t.Context(), node, http.MethodGet, "/members", nil, &answer); err != nil {
+	if err := r.Admin(t.Context(), node, http.MethodGet, "/members", nil, &resp); err != nil {
 		t.Fatal(err)
 	}
-	return answer.Members
+	return resp.Members
 }
 
-func voters(t *testing.T, r *region.Region, node *region.Node) int {
+func countVoters(t *testing.T, r *region.Region, node *region.Node) int {
 	t.Helper()
 	n := 0
-	for _, member := range members(t, r, node) {
+	for _, member := range listMembers(t, r, node) {
 		if member.Voter {
 			n++
 		}
@@ -82,13 +82,13 @@ func voters(t *testing.T, r *region.Region, node *region.Node) int {
 }
 
 // A region backs up by itself as soon as it is there, whichever node leads, and once an hour.
-func TestBackup_bySchedule(t *testing.T) {
-	place := t.TempDir()
+func TestBackup_runsOnSchedule(t *testing.T) {
+	dir := t.TempDir()
 	r := startRegion(t, func(o *region.Options) {
-		o.Configure = func(_ int, c *config.Config) { c.Backup.To = place }
+		o.Configure = func(_ int, c *config.Config) { c.Backup.To = dir }
 	})
 	backups := func() []string {
-		found, err := filepath.Glob(filepath.Join(place, "us-*.backup"))
+		found, err := filepath.Glob(filepath.Join(dir, "us-*.backup"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -98,20 +98,20 @@ func TestBackup_bySchedule(t *testing.T) {
 	if err := region.Run(t.Context(), binary, "backup", "verify", backups()[0], "--keyring", r.PKI("keyring.json")); err != nil {
 		t.Error(err)
 	}
-	proven := func(node *region.Node) bool {
+	hasVerified := func(node *region.Node) bool {
 		return regexp.MustCompile(`(?m)^domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09$`).MatchString(fetch(t.Context(), t, r, node.Ops+"/metrics"))
 	}
 	leader, err := r.Leader(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the leader has proven it", func() bool { return proven(leader) })
-	if err := operate(t, r, leader, "member", "transfer"); err != nil {
+	eventually(t, "the leader has proven it", func() bool { return hasVerified(leader) })
+	if err := runCLI(t, r, leader, "member", "transfer"); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the next leader has proven it, too", func() bool {
 		next, err := r.Leader(t.Context())
-		return err == nil && next != leader && proven(next)
+		return err == nil && next != leader && hasVerified(next)
 	})
 	if found := backups(); len(found) != 1 {
 		t.Errorf("backups of one hour: %q", found)
@@ -120,42 +120,42 @@ func TestBackup_bySchedule(t *testing.T) {
 
 // All machines of a region are lost. One node is restored from a backup, the others join it with empty directories, and
 // everything is as it was: people, tokens, sessions.
-func TestBackup_refoundsALostRegion(t *testing.T) {
+func TestBackup_restoresLostRegion(t *testing.T) {
 	r := startRegion(t, nil)
-	ada := person("ada-canary", "Ada Canary-Name")
-	w := newWorld(t, r, ada)
+	ada := newIdPUser("ada-canary", "Ada Canary-Name")
+	f := newFixture(t, r, ada)
 	var ids []string
 	for i := range 30 {
-		ids = append(ids, w.provision(t, r.Nodes[i%3], person(fmt.Sprintf("p%d", i), "P")))
+		ids = append(ids, f.provision(t, r.Nodes[i%3], newIdPUser(fmt.Sprintf("p%d", i), "P")))
 	}
-	ids = append(ids, w.provision(t, r.Nodes[0], ada))
-	browser, resp := w.signIn(t, r.Nodes[0], r.Nodes[1], ada)
+	ids = append(ids, f.provision(t, r.Nodes[0], ada))
+	browser, resp := f.signIn(t, r.Nodes[0], r.Nodes[1], ada)
 	_ = resp.Body.Close()
 
-	seq, before := settled(t, r)
+	seq, before := awaitStableDigest(t, r)
 	file := filepath.Join(t.TempDir(), "us.backup")
-	if err := operate(t, r, r.Nodes[2], "backup", "create", "--out", file, "--keyring", r.PKI("keyring.json")); err != nil {
+	if err := runCLI(t, r, r.Nodes[2], "backup", "create", "--out", file, "--keyring", r.PKI("keyring.json")); err != nil {
 		t.Fatal(err)
 	}
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, canary := range []string{"canary", "Canary", "acme", w.org.Token, clientSecret} {
+	for _, canary := range []string{"canary", "Canary", "acme", f.org.Token, clientSecret} {
 		if strings.Contains(string(raw), canary) {
 			t.Errorf("the backup holds %q", canary)
 		}
 	}
 
 	restore := []string{"restore", "--config", filepath.Join(r.Nodes[0].Dir(), "domicile.yaml"), "--backup", file}
-	refused := func(words string) {
+	wantRestoreError := func(want string) {
 		t.Helper()
-		if err := region.Run(t.Context(), binary, restore...); err == nil || !strings.Contains(err.Error(), words) {
-			t.Errorf("restore answered %v, want %q", err, words)
+		if err := region.Run(t.Context(), binary, restore...); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("restore answered %v, want %q", err, want)
 		}
 	}
-	refused("is not empty")
-	lose := func(node *region.Node) {
+	wantRestoreError("is not empty")
+	destroy := func(node *region.Node) {
 		t.Helper()
 		if err := node.Kill(); err != nil {
 			t.Fatal(err)
@@ -164,10 +164,10 @@ func TestBackup_refoundsALostRegion(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	lose(r.Nodes[0])
-	refused("runs and holds data of this region")
-	lose(r.Nodes[1])
-	lose(r.Nodes[2])
+	destroy(r.Nodes[0])
+	wantRestoreError("runs and holds data of this region")
+	destroy(r.Nodes[1])
+	destroy(r.Nodes[2])
 	// The other two start first, empty, and wait, although each expects to found a region of three.
 	for _, node := range r.Nodes[1:] {
 		if err := node.Start(); err != nil {
@@ -177,22 +177,22 @@ func TestBackup_refoundsALostRegion(t *testing.T) {
 	if err := region.Run(t.Context(), binary, restore...); err != nil {
 		t.Fatal(err)
 	}
-	refused("is not empty")
+	wantRestoreError("is not empty")
 	if err := r.Launch(t.Context(), r.Nodes[0]); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "all have a vote again", func() bool { return voters(t, r, r.Nodes[0]) == 3 })
+	eventually(t, "all have a vote again", func() bool { return countVoters(t, r, r.Nodes[0]) == 3 })
 
-	if gotSeq, after := digest(t, r); after != before || gotSeq != seq {
+	if gotSeq, after := awaitDigest(t, r); after != before || gotSeq != seq {
 		t.Errorf("digest %s at seq %d after the restore, want %s at %d", after, gotSeq, before, seq)
 	}
 	for _, node := range r.Nodes {
 		for _, id := range ids {
-			if status, _ := w.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
+			if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
 				t.Errorf("%s answers %d about %s", node.Name, status, id)
 			}
 		}
-		if status, _ := w.session(t, browser, node); status != http.StatusOK {
+		if status, _ := f.getSession(t, browser, node); status != http.StatusOK {
 			t.Errorf("%s answers %d to a session from before", node.Name, status)
 		}
 	}
@@ -200,70 +200,70 @@ func TestBackup_refoundsALostRegion(t *testing.T) {
 	if err := r.Nodes[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
-	w.provision(t, r.Nodes[1], person("after", "After"))
-	w.setActive(t, r.Nodes[2], ids[len(ids)-1], false)
-	if status, _ := w.session(t, browser, r.Nodes[1]); status != http.StatusUnauthorized {
+	f.provision(t, r.Nodes[1], newIdPUser("after", "After"))
+	f.setActive(t, r.Nodes[2], ids[len(ids)-1], false)
+	if status, _ := f.getSession(t, browser, r.Nodes[1]); status != http.StatusUnauthorized {
 		t.Errorf("a deactivated person's session answers %d", status)
 	}
 }
 
 // An operator watches, moves the leadership, removes a node, and lets it come back with an empty directory, through any node.
-func TestMembers_operate(t *testing.T) {
+func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 	r := startRegion(t, nil)
-	w := newWorld(t, r)
+	f := newFixture(t, r)
 	for _, node := range r.Nodes {
 		before, err := r.Leader(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := operate(t, r, node, "member", "transfer"); err != nil {
+		if err := runCLI(t, r, node, "member", "transfer"); err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "another node leads", func() bool {
 			leader, err := r.Leader(t.Context())
 			return err == nil && leader != before
 		})
-		w.provision(t, node, person("while-"+node.Name, "W"))
+		f.provision(t, node, newIdPUser("while-"+node.Name, "W"))
 	}
-	gone := r.Nodes[0]
-	if err := operate(t, r, r.Nodes[2], "member", "remove", gone.Name); err != nil {
+	removed := r.Nodes[0]
+	if err := runCLI(t, r, r.Nodes[2], "member", "remove", removed.Name); err != nil {
 		t.Fatal(err)
 	}
-	if n := len(members(t, r, r.Nodes[1])); n != 2 {
+	if n := len(listMembers(t, r, r.Nodes[1])); n != 2 {
 		t.Errorf("%d members are left", n)
 	}
-	eventually(t, "the removed node says that it is not ready", func() bool { return !gone.Ready(t.Context()) })
+	eventually(t, "the removed node says that it is not ready", func() bool { return !removed.Ready(t.Context()) })
 	if err := r.Nodes[1].Kill(); err != nil {
 		t.Fatal(err)
 	}
-	if err := operate(t, r, r.Nodes[2], "member", "remove", r.Nodes[2].Name); err == nil {
+	if err := runCLI(t, r, r.Nodes[2], "member", "remove", r.Nodes[2].Name); err == nil {
 		t.Error("the last healthy voter of two was removed")
 	}
 	if err := r.Nodes[1].Start(); err != nil {
 		t.Fatal(err)
 	}
-	if err := gone.Kill(); err != nil {
+	if err := removed.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.RemoveAll(gone.Data()); err != nil {
+	if err := os.RemoveAll(removed.Data()); err != nil {
 		t.Fatal(err)
 	}
-	if err := operate(t, r, r.Nodes[2], "member", "allow", gone.Name); err != nil {
+	if err := runCLI(t, r, r.Nodes[2], "member", "allow", removed.Name); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Launch(t.Context(), gone); err != nil {
+	if err := r.Launch(t.Context(), removed); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it has a vote again", func() bool { return voters(t, r, r.Nodes[1]) == 3 })
-	if status, _ := w.scim(t, gone, http.MethodGet, "/Users", nil); status != http.StatusOK {
-		t.Errorf("%s answers %d", gone.Name, status)
+	eventually(t, "it has a vote again", func() bool { return countVoters(t, r, r.Nodes[1]) == 3 })
+	if status, _ := f.scim(t, removed, http.MethodGet, "/Users", nil); status != http.StatusOK {
+		t.Errorf("%s answers %d", removed.Name, status)
 	}
 }
 
 // The API streams a backup whose name says what it is; a command reads it without the region.
 func TestBackup_verifiesOffline(t *testing.T) {
 	r := startRegion(t, nil)
-	newWorld(t, r)
+	newFixture(t, r)
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, r.Nodes[1].URL+"/api/v1/backup", nil)
 	if err != nil {
 		t.Fatal(err)

@@ -28,7 +28,7 @@ type bucketRegion struct {
 func startBucketRegion(t *testing.T, change func(n int, c *config.Config)) bucketRegion {
 	bucket := backuptest.New(t, backuptest.Options{ObjectLock: true})
 	secret := filepath.Join(t.TempDir(), "secret")
-	if _, err := region.Secret(secret); err != nil {
+	if _, err := region.LoadOrCreateSecret(secret); err != nil {
 		t.Fatal(err)
 	}
 	r := bucketRegion{t: t, bucket: bucket}
@@ -48,7 +48,7 @@ func (r bucketRegion) must(err error) {
 	}
 }
 
-func (r bucketRegion) fails(err error, want string) {
+func (r bucketRegion) wantError(err error, want string) {
 	r.t.Helper()
 	if err == nil || !strings.Contains(err.Error(), want) {
 		r.t.Fatalf("got %v, want %q", err, want)
@@ -60,7 +60,7 @@ func (r bucketRegion) backups() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.bucket.Objects())), func(key string) bool { return path.Ext(key) != ".backup" })
 }
 
-func (r bucketRegion) wantUnharmed(before map[string][]byte) {
+func (r bucketRegion) wantUnchanged(before map[string][]byte) {
 	r.t.Helper()
 	after := r.bucket.Objects()
 	for key, content := range before {
@@ -87,20 +87,20 @@ func (r bucketRegion) restart() {
 	r.must(r.Launch(r.t.Context(), r.Nodes...))
 }
 
-const proven = `domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09`
+const backupVerifiedMetric = `domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09`
 
 // The last node has the wrong key, so it cannot see the backups and would bootstrap.
-func TestDisaster_restoreFromABucketByTheManual(t *testing.T) {
+func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	t.Parallel()
 	r := startBucketRegion(t, func(n int, c *config.Config) {
 		if n == 2 {
 			c.Backup.S3.AccessKey = "wrong"
 		}
 	})
-	w := newWorld(t, r.Region)
-	ada := w.provision(t, r.Nodes[2], person("ada", "Ada"))
-	r.must(operate(t, r.Region, r.Nodes[1], "backup", "now"))
-	r.fails(operate(t, r.Region, r.Nodes[2], "org", "restore", "acme", "--from", "2100-01-01T00:00:00Z", "--dry-run"), "rejects the credentials")
+	f := newFixture(t, r.Region)
+	ada := f.provision(t, r.Nodes[2], newIdPUser("ada", "Ada"))
+	r.must(runCLI(t, r.Region, r.Nodes[1], "backup", "now"))
+	r.wantError(runCLI(t, r.Region, r.Nodes[2], "org", "restore", "acme", "--from", "2100-01-01T00:00:00Z", "--dry-run"), "rejects the credentials")
 
 	r.must(r.LoseAllDisks())
 	r.must(r.AwaitUnready(t.Context(), "domicile backup start-over"))
@@ -119,20 +119,20 @@ func TestDisaster_restoreFromABucketByTheManual(t *testing.T) {
 		t.Errorf("the file differs from %s: %v", newest, err)
 	}
 
-	r.must(r.RestoreByManual(t.Context(), "../../docs/backup.md"))
+	r.must(r.RestoreAsDocumented(t.Context(), "../../docs/backup.md"))
 	for _, node := range r.Nodes {
-		if status, _ := w.scim(t, node, http.MethodGet, "/Users/"+ada, nil); status != http.StatusOK {
+		if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+ada, nil); status != http.StatusOK {
 			t.Errorf("%s responds %d about a user from before", node.Name, status)
 		}
 	}
-	r.must(operate(t, r.Region, r.Nodes[1], "backup", "now"))
-	r.wantUnharmed(before)
+	r.must(runCLI(t, r.Region, r.Nodes[1], "backup", "now"))
+	r.wantUnchanged(before)
 }
 
 func TestDisaster_emptyRegionNeverHarmsTheBackups(t *testing.T) {
 	t.Parallel()
 	r := startBucketRegion(t, func(int, *config.Config) {})
-	r.awaitMetric(proven)
+	r.awaitMetric(backupVerifiedMetric)
 	const old = "us-20200101T000000Z.backup" // Any retention would delete it.
 	r.bucket.Denied.Store(true)
 	r.bucket.Rename(r.backups()[0], "us/"+old)
@@ -145,7 +145,7 @@ func TestDisaster_emptyRegionNeverHarmsTheBackups(t *testing.T) {
 	r.restart()
 	r.awaitMetric(`domicile_backup_blocked\{reason="earlier_backups"\S* 1`)
 	for _, node := range r.Nodes {
-		r.fails(operate(t, r.Region, node, "backup", "now"), old)
+		r.wantError(runCLI(t, r.Region, node, "backup", "now"), old)
 		eventually(t, "every node shows the leader's warning", func() bool {
 			_, last, err := region.Call(t.Context(), r.Client, http.MethodGet, node.URL+"/api/v1/backup/last", r.Operator, "", nil)
 			return err == nil && strings.Contains(string(last), `"code":"earlier_backups"`)
@@ -158,12 +158,12 @@ func TestDisaster_emptyRegionNeverHarmsTheBackups(t *testing.T) {
 	r.must(r.LoseAllDisks())
 	r.must(r.AwaitUnready(t.Context(), old))
 	startOver := []string{"backup", "start-over", "--config", r.Nodes[1].Config()}
-	r.fails(region.Run(t.Context(), binary, startOver...), "--yes")
+	r.wantError(region.Run(t.Context(), binary, startOver...), "--yes")
 	r.must(region.Run(t.Context(), binary, append(startOver, "--yes")...))
 	r.must(r.AwaitReady(t.Context()))
-	r.awaitMetric(proven)
+	r.awaitMetric(backupVerifiedMetric)
 
 	r.must(r.LoseAllDisks())
 	r.must(r.AwaitUnready(t.Context(), path.Base(r.backups()[1])))
-	r.wantUnharmed(before)
+	r.wantUnchanged(before)
 }

@@ -19,9 +19,9 @@ import (
 
 // A leader's disk fails to sync what it has written. The process ends before anybody hears of it, the others go on, and
 // everything that was acknowledged is on every node, the restarted one included.
-func TestDisk_failedSyncEndsTheNode(t *testing.T) {
+func TestDisk_failedSyncStopsNode(t *testing.T) {
 	r := startRegion(t, nil)
-	w := newWorld(t, r)
+	f := newFixture(t, r)
 	leader, err := r.Leader(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func TestDisk_failedSyncEndsTheNode(t *testing.T) {
 					"userName": fmt.Sprintf("disk-%d-%d@acme.example", i, n),
 				}
 				node := r.Nodes[(i+n)%3]
-				status, raw, err := region.Call(t.Context(), client, http.MethodPost, w.org.SCIM(node)+"/Users", w.org.Token, "application/scim+json", body)
+				status, raw, err := region.Call(t.Context(), client, http.MethodPost, f.org.SCIM(node)+"/Users", f.org.Token, "application/scim+json", body)
 				if err != nil || status != http.StatusCreated {
 					continue // the struck node's own clients may lose their connection
 				}
@@ -68,20 +68,20 @@ func TestDisk_failedSyncEndsTheNode(t *testing.T) {
 	}
 	for _, node := range r.Nodes {
 		for _, id := range ids {
-			if status, _ := w.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
+			if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
 				t.Errorf("%s answers %d about %s, which was acknowledged", node.Name, status, id)
 			}
 		}
 	}
-	digest(t, r)
+	awaitDigest(t, r)
 }
 
 // The gauges of the log's free list say what bbolt says.
-func TestMetrics_freeListOfTheLog(t *testing.T) {
+func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Size = 1 })
 	for _, name := range []string{"domicile_raft_boltdb_freelist_bytes", "domicile_raft_boltdb_free_page_bytes", "domicile_storage_log_free_page_bytes"} {
-		above := regexp.MustCompile(`(?m)^` + name + ` [1-9]`)
-		eventually(t, name+" is above 0", func() bool { return above.MatchString(fetch(t.Context(), t, r, r.Nodes[0].Ops+"/metrics")) })
+		positive := regexp.MustCompile(`(?m)^` + name + ` [1-9]`)
+		eventually(t, name+" is above 0", func() bool { return positive.MatchString(fetch(t.Context(), t, r, r.Nodes[0].Ops+"/metrics")) })
 	}
 }
 
@@ -89,30 +89,30 @@ func TestMetrics_freeListOfTheLog(t *testing.T) {
 // writes go on, and the others join with empty directories.
 func TestRestore_fromTheLastDisk(t *testing.T) {
 	r := startRegion(t, nil)
-	ada := person("ada", "Ada")
-	w := newWorld(t, r, ada)
+	ada := newIdPUser("ada", "Ada")
+	f := newFixture(t, r, ada)
 	var ids []string
 	for i := range 30 {
-		ids = append(ids, w.provision(t, r.Nodes[i%3], person(fmt.Sprintf("p%d", i), "P")))
+		ids = append(ids, f.provision(t, r.Nodes[i%3], newIdPUser(fmt.Sprintf("p%d", i), "P")))
 	}
-	ids = append(ids, w.provision(t, r.Nodes[0], ada))
-	browser, resp := w.signIn(t, r.Nodes[0], r.Nodes[1], ada)
+	ids = append(ids, f.provision(t, r.Nodes[0], ada))
+	browser, resp := f.signIn(t, r.Nodes[0], r.Nodes[1], ada)
 	_ = resp.Body.Close()
 
 	survivor := r.Nodes[1]
 	restore := []string{"restore", "--config", filepath.Join(survivor.Dir(), "domicile.yaml"), "--from-data", survivor.Data()}
-	refused := func(words string, args ...string) {
+	wantRestoreError := func(want string, args ...string) {
 		t.Helper()
-		if err := region.Run(t.Context(), binary, append(restore, args...)...); err == nil || !strings.Contains(err.Error(), words) {
-			t.Errorf("restore answered %v, want %q", err, words)
+		if err := region.Run(t.Context(), binary, append(restore, args...)...); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("restore answered %v, want %q", err, want)
 		}
 	}
-	refused("address already in use", "--yes")
-	seq, before := settled(t, r) // This comes last, because a node may write logs in the background at any time.
+	wantRestoreError("address already in use", "--yes")
+	seq, before := awaitStableDigest(t, r) // This comes last, because a node may write logs in the background at any time.
 	if err := survivor.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	refused("runs and holds data of this region", "--yes")
+	wantRestoreError("runs and holds data of this region", "--yes")
 	for _, node := range []*region.Node{r.Nodes[0], r.Nodes[2]} {
 		if err := node.Kill(); err != nil {
 			t.Fatal(err)
@@ -121,8 +121,8 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	refused("add --yes")
-	refused(fmt.Sprintf("up to change %d of ", seq))
+	wantRestoreError("add --yes")
+	wantRestoreError(fmt.Sprintf("up to change %d of ", seq))
 	if err := region.Run(t.Context(), binary, append(restore, "--yes")...); err != nil {
 		t.Fatal(err)
 	}
@@ -132,21 +132,21 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 	if gotSeq, after, err := survivor.Digest(t.Context()); err != nil || after != before || gotSeq != seq {
 		t.Errorf("digest %s at seq %d after the restore (%v), want %s at %d", after, gotSeq, err, before, seq)
 	}
-	ids = append(ids, w.provision(t, survivor, person("alone", "Alone")))
+	ids = append(ids, f.provision(t, survivor, newIdPUser("alone", "Alone")))
 	if err := r.Launch(t.Context(), r.Nodes[0], r.Nodes[2]); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "all have a vote again", func() bool { return voters(t, r, survivor) == 3 })
+	eventually(t, "all have a vote again", func() bool { return countVoters(t, r, survivor) == 3 })
 	if err := survivor.Kill(); err != nil { // the others have it all
 		t.Fatal(err)
 	}
-	ids = append(ids, w.provision(t, r.Nodes[0], person("after", "After")))
+	ids = append(ids, f.provision(t, r.Nodes[0], newIdPUser("after", "After")))
 	for _, id := range ids {
-		if status, _ := w.scim(t, r.Nodes[2], http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
+		if status, _ := f.scim(t, r.Nodes[2], http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
 			t.Errorf("%s answers %d about %s", r.Nodes[2].Name, status, id)
 		}
 	}
-	if status, _ := w.session(t, browser, r.Nodes[2]); status != http.StatusOK {
+	if status, _ := f.getSession(t, browser, r.Nodes[2]); status != http.StatusOK {
 		t.Errorf("a session from before answers %d", status)
 	}
 }

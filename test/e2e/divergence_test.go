@@ -53,12 +53,12 @@ func rewriteLog(t *testing.T, r *region.Region, node *region.Node, old, replacem
 }
 
 // All three nodes differ. The operator follows the manual: keep one, and replace the others.
-func TestDivergence_operatorKeepsANodeByTheManual(t *testing.T) {
+func TestDivergence_operatorKeepsOneNodeAsDocumented(t *testing.T) {
 	t.Parallel()
 	ctx, r := t.Context(), startRegion(t, nil)
-	kept, others := r.Nodes[1], []*region.Node{r.Nodes[0], r.Nodes[2]}
-	domicile := func(at *region.Node, args ...string) string {
-		out, err := exec.CommandContext(ctx, binary, append(args, "--url", at.URL, "--token-file", r.OperatorTokenFile())...).CombinedOutput()
+	survivor, others := r.Nodes[1], []*region.Node{r.Nodes[0], r.Nodes[2]}
+	domicile := func(target *region.Node, args ...string) string {
+		out, err := exec.CommandContext(ctx, binary, append(args, "--url", target.URL, "--token-file", r.OperatorTokenFile())...).CombinedOutput()
 		if err != nil {
 			return "failed: " + string(out)
 		}
@@ -79,7 +79,7 @@ func TestDivergence_operatorKeepsANodeByTheManual(t *testing.T) {
 	}
 	members := func() string { return domicile(others[0], "member", "list") }
 
-	domicile(kept, "org", "create", "acme", "--name", "Version A", "--domain", "acme.example")
+	domicile(survivor, "org", "create", "acme", "--name", "Version A", "--domain", "acme.example")
 	for _, node := range r.Nodes {
 		await("Version A", 1, func() string { return domicile(node, "org", "get", "acme") })
 	}
@@ -88,7 +88,7 @@ func TestDivergence_operatorKeepsANodeByTheManual(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	rewriteLog(t, r, kept, "Version A", "Version B")
+	rewriteLog(t, r, survivor, "Version A", "Version B")
 	rewriteLog(t, r, others[1], "Version A", "Version C")
 	for _, node := range r.Nodes {
 		if err := node.Start(); err != nil {
@@ -96,14 +96,14 @@ func TestDivergence_operatorKeepsANodeByTheManual(t *testing.T) {
 		}
 	}
 	await("disputed", 3, members)
-	await(`domicile_cluster_divergence{state="disputed"} 1`, 1, func() string { return ops(kept, "/metrics") })
+	await(`domicile_cluster_divergence{state="disputed"} 1`, 1, func() string { return ops(survivor, "/metrics") })
 	for _, node := range r.Nodes {
 		if out := domicile(node, "org", "create", "other", "--name", "Other"); !strings.HasPrefix(out, "failed") || !strings.Contains(out, "differ") {
 			t.Errorf("a write at %s during the dispute: %s", node.Name, out)
 		}
 	}
 
-	if out := domicile(others[0], "member", "keep", kept.Name, "--yes"); strings.HasPrefix(out, "failed") {
+	if out := domicile(others[0], "member", "keep", survivor.Name, "--yes"); strings.HasPrefix(out, "failed") {
 		t.Fatal(out)
 	}
 	await("excluded", 2, members)

@@ -16,17 +16,17 @@ import (
 )
 
 // What was written through any node is read on every node at once, and outlives the leader and a restart of all nodes.
-func TestWrites_surviveTheLeaderAndARestart(t *testing.T) {
+func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	r := startRegion(t, nil)
-	w := newWorld(t, r)
+	f := newFixture(t, r)
 	var ids []string
 	write := func(node *region.Node) {
-		ids = append(ids, w.provision(t, node, person(fmt.Sprintf("p%d", len(ids)), "P")))
+		ids = append(ids, f.provision(t, node, newIdPUser(fmt.Sprintf("p%d", len(ids)), "P")))
 		for _, reader := range r.Nodes {
 			if reader.PID() == 0 {
 				continue
 			}
-			if status, _ := w.scim(t, reader, http.MethodGet, "/Users/"+ids[len(ids)-1], nil); status != http.StatusOK {
+			if status, _ := f.scim(t, reader, http.MethodGet, "/Users/"+ids[len(ids)-1], nil); status != http.StatusOK {
 				t.Errorf("%s answers %d to what %s acknowledged", reader.Name, status, node.Name)
 			}
 		}
@@ -58,7 +58,7 @@ func TestWrites_surviveTheLeaderAndARestart(t *testing.T) {
 	}
 	for _, id := range ids {
 		for _, node := range r.Nodes {
-			if status, _ := w.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
+			if status, _ := f.scim(t, node, http.MethodGet, "/Users/"+id, nil); status != http.StatusOK {
 				t.Errorf("%s answers %d about %s after the restart", node.Name, status, id)
 			}
 		}
@@ -68,12 +68,12 @@ func TestWrites_surviveTheLeaderAndARestart(t *testing.T) {
 // A rolling restart by SIGTERM fails no request of clients that follow readiness.
 func TestSIGTERM_failsNoRequest(t *testing.T) {
 	r := startRegion(t, nil)
-	w := newWorld(t, r)
+	f := newFixture(t, r)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var clients sync.WaitGroup
 	for i := range 6 {
-		clients.Go(func() { steadyClient(ctx, t, w, i) })
+		clients.Go(func() { createUsersUntilDone(ctx, t, f, i) })
 	}
 	for _, node := range r.Nodes {
 		if err := node.Stop(); err != nil {
@@ -87,11 +87,11 @@ func TestSIGTERM_failsNoRequest(t *testing.T) {
 	clients.Wait()
 }
 
-// steadyClient creates and reads users one after the other at whichever node is ready, like a balancer would.
-func steadyClient(ctx context.Context, t *testing.T, w *world, i int) {
+// createUsersUntilDone creates and reads users one after the other at whichever node is ready, like a balancer would.
+func createUsersUntilDone(ctx context.Context, t *testing.T, f *fixture, i int) {
 	client := region.NewClient()
 	for n := 0; ctx.Err() == nil; n++ {
-		node := w.Nodes[(i+n)%len(w.Nodes)]
+		node := f.Nodes[(i+n)%len(f.Nodes)]
 		if !node.Ready(ctx) {
 			continue
 		}
@@ -99,7 +99,7 @@ func steadyClient(ctx context.Context, t *testing.T, w *world, i int) {
 			"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
 			"userName": fmt.Sprintf("steady-%d-%d@acme.example", i, n),
 		}
-		status, raw, err := region.Call(context.WithoutCancel(ctx), client, http.MethodPost, w.org.SCIM(node)+"/Users", w.org.Token, "application/scim+json", body)
+		status, raw, err := region.Call(context.WithoutCancel(ctx), client, http.MethodPost, f.org.SCIM(node)+"/Users", f.org.Token, "application/scim+json", body)
 		if err != nil || status != http.StatusCreated {
 			t.Errorf("create at %s: status %d, error %v, answer %.200s", node.Name, status, err, raw)
 			return
@@ -109,11 +109,11 @@ func steadyClient(ctx context.Context, t *testing.T, w *world, i int) {
 }
 
 // Nodes that do not belong say so and stop: another region's certificate, another region's data directory.
-func TestForeignNodes_areRefused(t *testing.T) {
+func TestForeignNodes_areRejected(t *testing.T) {
 	us := startRegion(t, nil)
 	eu := startRegion(t, func(o *region.Options) { o.ID = "eu" })
-	w := newWorld(t, us, person("ada", "Ada"))
-	w.provision(t, us.Nodes[0], w.idpUsers[0])
+	f := newFixture(t, us, newIdPUser("ada", "Ada"))
+	f.provision(t, us.Nodes[0], f.idpUsers[0])
 
 	t.Run("data directory", func(t *testing.T) {
 		stray, err := region.Prepare(t.Context(), region.Options{Binary: binary, Dir: t.TempDir(), ID: "eu", Size: 1,
@@ -124,7 +124,7 @@ func TestForeignNodes_areRefused(t *testing.T) {
 		if err := us.Nodes[0].Kill(); err != nil {
 			t.Fatal(err)
 		}
-		expectRefusal(t, stray.Nodes[0], "region")
+		wantStartFailure(t, stray.Nodes[0], "region")
 		if err := us.Launch(t.Context(), us.Nodes[0]); err != nil {
 			t.Fatal(err)
 		}
@@ -156,7 +156,7 @@ func TestForeignNodes_areRefused(t *testing.T) {
 	})
 }
 
-func expectRefusal(t *testing.T, node *region.Node, words string) {
+func wantStartFailure(t *testing.T, node *region.Node, want string) {
 	t.Helper()
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
@@ -168,8 +168,8 @@ func expectRefusal(t *testing.T, node *region.Node, words string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(string(raw), words) {
-		t.Errorf("the refusal does not name %q: %s", words, raw)
+	if !strings.Contains(string(raw), want) {
+		t.Errorf("the refusal does not name %q: %s", want, raw)
 	}
 }
 

@@ -16,21 +16,21 @@ import (
 func TestMove_betweenClusters(t *testing.T) {
 	single := func(o *region.Options) { o.Size = 1 }
 	one, two := startRegion(t, single), startRegion(t, single)
-	ada := person("ada", "Ada Byron")
-	w := newWorld(t, one, ada)
-	id := w.provision(t, one.Nodes[0], ada)
-	browser, _ := w.signIn(t, one.Nodes[0], one.Nodes[0], ada)
-	heard := make(chan string, 100)
+	ada := newIdPUser("ada", "Ada Byron")
+	f := newFixture(t, one, ada)
+	id := f.provision(t, one.Nodes[0], ada)
+	browser, _ := f.signIn(t, one.Nodes[0], one.Nodes[0], ada)
+	events := make(chan string, 100)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var event api.Event
 		_ = json.NewDecoder(r.Body).Decode(&event) // then it has no type
-		heard <- event.Type
+		events <- event.Type
 	}))
 	defer receiver.Close()
-	hears := func(want string) {
+	wantEvent := func(want string) {
 		t.Helper()
 		select {
-		case got := <-heard:
+		case got := <-events:
 			if got != want {
 				t.Errorf("the webhook got %q, want %s", got, want)
 			}
@@ -38,26 +38,26 @@ func TestMove_betweenClusters(t *testing.T) {
 			t.Fatalf("the webhook got no %s", want)
 		}
 	}
-	if err := one.AgreeOnMove(t.Context(), w.org, two); err != nil {
+	if err := one.PrepareMove(t.Context(), f.org, two); err != nil {
 		t.Fatal(err)
 	}
-	if err := operate(t, one, one.Nodes[0], "webhook", "create", "--of", "acme", "--name", "App", "--to", receiver.URL, "--type", "user."); err != nil {
+	if err := runCLI(t, one, one.Nodes[0], "webhook", "create", "--of", "acme", "--name", "App", "--to", receiver.URL, "--type", "user."); err != nil {
 		t.Fatal(err)
 	}
-	if err := one.MoveOrganization(t.Context(), w.org, two, 0); err != nil {
+	if err := one.MoveOrganization(t.Context(), f.org, two, 0); err != nil {
 		t.Fatal(err)
 	}
-	hears("organization.moved")
-	if status, _ := w.session(t, browser, one.Nodes[0]); status != http.StatusUnauthorized {
+	wantEvent("organization.moved")
+	if status, _ := f.getSession(t, browser, one.Nodes[0]); status != http.StatusUnauthorized {
 		t.Errorf("a session in the old cluster: status %d", status)
 	}
-	w.Region = two
-	if _, answer := w.signIn(t, two.Nodes[0], two.Nodes[0], ada); answer.StatusCode != http.StatusOK {
-		t.Errorf("a sign-in in the new cluster: status %d", answer.StatusCode)
+	f.Region = two
+	if _, resp := f.signIn(t, two.Nodes[0], two.Nodes[0], ada); resp.StatusCode != http.StatusOK {
+		t.Errorf("a sign-in in the new cluster: status %d", resp.StatusCode)
 	}
-	if rows := w.signIns(t, two.Nodes[0], "user="+id); len(rows) != 2 || rows[0]["linked"] == true {
+	if rows := f.listSignIns(t, two.Nodes[0], "user="+id); len(rows) != 2 || rows[0]["linked"] == true {
 		t.Errorf("the log or the link did not move: %v", rows)
 	}
-	w.setActive(t, two.Nodes[0], id, false)
-	hears("user.deactivated")
+	f.setActive(t, two.Nodes[0], id, false)
+	wantEvent("user.deactivated")
 }

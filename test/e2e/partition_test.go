@@ -22,15 +22,15 @@ const cutoff = 5 * time.Second
 // hears of the others again it knows better.
 func TestAttack37_nodeCutOffFromItsLeader(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Relays = true })
-	stayer := person("bob", "Bob")
-	leavers := []oidctest.User{person("ada", "Ada Byron"), person("eve", "Eve")}
-	newcomers := []oidctest.User{person("dan", "Dan"), person("fay", "Fay")}
-	w := newWorld(t, r, slices.Concat([]oidctest.User{stayer}, leavers, newcomers)...)
+	activeUser := newIdPUser("bob", "Bob")
+	leavers := []oidctest.User{newIdPUser("ada", "Ada Byron"), newIdPUser("eve", "Eve")}
+	newcomers := []oidctest.User{newIdPUser("dan", "Dan"), newIdPUser("fay", "Fay")}
+	f := newFixture(t, r, slices.Concat([]oidctest.User{activeUser}, leavers, newcomers)...)
 	ids := make(map[string]string)
-	for _, p := range w.idpUsers {
-		ids[p.Email] = w.provision(t, r.Nodes[0], p)
+	for _, p := range f.idpUsers {
+		ids[p.Email] = f.provision(t, r.Nodes[0], p)
 	}
-	there := w.enter(t, r.Nodes[0], stayer)
+	activeCookies := f.signInAt(t, r.Nodes[0], activeUser)
 	for i, role := range []string{"follower", "leader"} {
 		leader, err := r.Leader(t.Context())
 		if err != nil {
@@ -40,118 +40,118 @@ func TestAttack37_nodeCutOffFromItsLeader(t *testing.T) {
 		if err != nil || len(followers) != 2 {
 			t.Fatalf("followers %v, %v", followers, err)
 		}
-		p := partition{world: w, stayer: there, leaver: w.enter(t, leader, leavers[i]), cut: followers[0], others: []*region.Node{leader, followers[1]}}
+		p := partition{fixture: f, activeSession: activeCookies, endedSession: f.signInAt(t, leader, leavers[i]), isolated: followers[0], others: []*region.Node{leader, followers[1]}}
 		if role == "leader" {
-			p.cut, p.others = leader, followers
+			p.isolated, p.others = leader, followers
 		}
 		t.Run(role, func(t *testing.T) { p.run(t, ids[leavers[i].Email], newcomers[i]) })
 	}
 }
 
-// enter signs somebody in by one node alone, and returns the session's cookie.
-func (w *world) enter(t *testing.T, node *region.Node, p oidctest.User) []*http.Cookie {
+// signInAt signs somebody in by one node alone, and returns the session's cookie.
+func (f *fixture) signInAt(t *testing.T, node *region.Node, p oidctest.User) []*http.Cookie {
 	t.Helper()
-	browser := oidctest.NewBrowser(rewrite{from: hostOf(w.Nodes[0]), to: hostOf(node), only: "/"})
+	browser := oidctest.NewBrowser(rerouteTransport{from: hostOf(f.Nodes[0]), to: hostOf(node), pathPrefix: "/"})
 	resp, trail, err := browser.SignIn(t.Context(), node.URL+"/login", p.Email, p.Password)
 	if err != nil || resp.StatusCode != http.StatusOK {
 		t.Fatalf("sign in %s: %v, %v; went %s", p.Email, resp, err, strings.Join(trail, " → "))
 	}
-	return w.cookiesOf(t, browser, "domicile_session")
+	return f.cookiesOf(t, browser, "domicile_session")
 }
 
 // partition is one node without the others.
 type partition struct {
-	*world
-	cut            *region.Node
-	others         []*region.Node
-	stayer, leaver []*http.Cookie // of sessions
+	*fixture
+	isolated                    *region.Node
+	others                      []*region.Node
+	activeSession, endedSession []*http.Cookie // of sessions
 }
 
-func (p *partition) run(t *testing.T, leaver string, newcomer oidctest.User) {
-	for _, cookies := range [][]*http.Cookie{p.leaver, p.stayer} {
-		p.answers(t, p.cut, cookies, http.StatusOK)
+func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
+	for _, cookies := range [][]*http.Cookie{p.endedSession, p.activeSession} {
+		p.awaitSessionStatus(t, p.isolated, cookies, http.StatusOK)
 	}
-	p.Cut(p.cut)
+	p.Isolate(p.isolated)
 	since := time.Now()
-	p.setActive(t, p.others[0], leaver, false)
-	fresh := p.enter(t, p.others[1], newcomer)
-	var minted struct{ Token string }
-	err := p.Admin(t.Context(), p.others[0], http.MethodPost, "/organizations/"+p.org.ID+"/scim-tokens", map[string]any{"name": "newer"}, &minted)
+	p.setActive(t, p.others[0], leaverID, false)
+	fresh := p.signInAt(t, p.others[1], newcomer)
+	var created struct{ Token string }
+	err := p.Admin(t.Context(), p.others[0], http.MethodPost, "/organizations/"+p.org.ID+"/scim-tokens", map[string]any{"name": "newer"}, &created)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("the others have changed everything %s after the cut", time.Since(since))
 	var group sync.WaitGroup
-	for _, a := range p.questions(leaver, fresh, minted.Token) {
-		group.Go(func() { p.watch(t, a, since) })
+	for _, q := range p.probes(leaverID, fresh, created.Token) {
+		group.Go(func() { p.repeatProbe(t, q, since) })
 	}
 	group.Wait()
 
-	p.Mend(p.cut)
+	p.Reconnect(p.isolated)
 	for _, node := range p.Nodes {
-		p.answers(t, node, p.stayer, http.StatusOK)
-		p.answers(t, node, fresh, http.StatusOK)
-		p.answers(t, node, p.leaver, http.StatusUnauthorized)
+		p.awaitSessionStatus(t, node, p.activeSession, http.StatusOK)
+		p.awaitSessionStatus(t, node, fresh, http.StatusOK)
+		p.awaitSessionStatus(t, node, p.endedSession, http.StatusUnauthorized)
 		eventually(t, node.Name+" knows the token", func() bool {
-			status, _, err := region.Call(t.Context(), p.Client, http.MethodGet, p.org.SCIM(node)+"/Users/"+leaver, minted.Token, "", nil)
+			status, _, err := region.Call(t.Context(), p.Client, http.MethodGet, p.org.SCIM(node)+"/Users/"+leaverID, created.Token, "", nil)
 			return err == nil && status == http.StatusOK
 		})
 	}
 }
 
-// answers waits until a node answers so to who has a session.
-func (p *partition) answers(t *testing.T, node *region.Node, cookies []*http.Cookie, want int) {
+// awaitSessionStatus waits until a node answers so to who has a session.
+func (p *partition) awaitSessionStatus(t *testing.T, node *region.Node, cookies []*http.Cookie, want int) {
 	t.Helper()
 	eventually(t, node.Name+" knows who is signed in", func() bool {
-		resp := p.asks(t, node, "/api/v1/session", cookies)
+		resp := p.getWithCookies(t, node, "/api/v1/session", cookies)
 		return resp != nil && resp.StatusCode == want
 	})
 }
 
-// question is one thing that somebody asks the node that is cut off, who would be let in otherwise.
-type question struct {
+// probe is one thing that somebody asks the node that is cut off, who would be let in otherwise.
+type probe struct {
 	name, method, path string
-	memory             bool // the node may answer from its memory while that is young
+	local              bool // the node may answer from its memory while that is young
 	cookies            []*http.Cookie
 	token, body        string
 }
 
-// questions has one for each kind of service that knows people or machines. A session that the node never heard of, and a token,
+// probes has one for each kind of service that knows people or machines. A session that the node never heard of, and a token,
 // are not in its memory.
-func (p *partition) questions(leaver string, fresh []*http.Cookie, minted string) []question {
-	scim := strings.TrimPrefix(p.org.SCIM(p.cut), p.cut.URL)
+func (p *partition) probes(leaverID string, fresh []*http.Cookie, newToken string) []probe {
+	scim := strings.TrimPrefix(p.org.SCIM(p.isolated), p.isolated.URL)
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":true}]}`
 	const session, sessions, verify = "/api/v1/session", "/api/v1/session/sessions", "/auth/verify"
-	return []question{
-		{name: "session", path: session, memory: true, cookies: p.stayer},
-		{name: "session that has ended", path: session, memory: true, cookies: p.leaver},
+	return []probe{
+		{name: "session", path: session, local: true, cookies: p.activeSession},
+		{name: "session that has ended", path: session, local: true, cookies: p.endedSession},
 		{name: "session that the node never heard of", path: session, cookies: fresh},
-		{name: "own sessions", path: sessions, cookies: p.stayer},
-		{name: "own sessions, to end them", method: http.MethodDelete, path: sessions, cookies: p.stayer},
-		{name: "front page", path: "/", memory: true, cookies: p.stayer},
-		{name: "proxy", path: verify, memory: true, cookies: p.stayer},
-		{name: "proxy, session that has ended", path: verify, memory: true, cookies: p.leaver},
+		{name: "own sessions", path: sessions, cookies: p.activeSession},
+		{name: "own sessions, to end them", method: http.MethodDelete, path: sessions, cookies: p.activeSession},
+		{name: "front page", path: "/", local: true, cookies: p.activeSession},
+		{name: "proxy", path: verify, local: true, cookies: p.activeSession},
+		{name: "proxy, session that has ended", path: verify, local: true, cookies: p.endedSession},
 		{name: "proxy, session that the node never heard of", path: verify, cookies: fresh},
-		{name: "SCIM read", path: scim + "/Users/" + leaver, token: p.org.Token},
+		{name: "SCIM read", path: scim + "/Users/" + leaverID, token: p.org.Token},
 		{name: "SCIM list", path: scim + "/Users", token: p.org.Token},
-		{name: "SCIM write", method: http.MethodPatch, path: scim + "/Users/" + leaver, token: p.org.Token, body: patch},
-		{name: "SCIM read with a token that the node never heard of", path: scim + "/Users", token: minted},
+		{name: "SCIM write", method: http.MethodPatch, path: scim + "/Users/" + leaverID, token: p.org.Token, body: patch},
+		{name: "SCIM read with a token that the node never heard of", path: scim + "/Users", token: newToken},
 		{name: "operator's read", path: "/api/v1/organizations/" + p.org.ID, token: p.Operator},
 		{name: "operator's write", method: http.MethodDelete, path: "/api/v1/organizations/" + p.org.ID + "/scim-tokens/none", token: p.Operator},
 	}
 }
 
-// watch asks again and again until the node was asked after the bound. What is not in its memory it asks the others for, which
+// repeatProbe asks again and again until the node was asked after the bound. What is not in its memory it asks the others for, which
 // takes a while.
-func (p *partition) watch(t *testing.T, q question, since time.Time) {
+func (p *partition) repeatProbe(t *testing.T, q probe, since time.Time) {
 	late, enough := 0, 1
-	if q.memory {
+	if q.local {
 		enough = 50
 	}
 	served, last := 0, time.Duration(0)
 	for late < enough {
 		after := time.Since(since)
-		resp, err := p.put(t, q)
+		resp, err := p.sendProbe(t, q)
 		switch {
 		case err != nil:
 			t.Errorf("%s: %v", q.name, err)
@@ -160,7 +160,7 @@ func (p *partition) watch(t *testing.T, q question, since time.Time) {
 			if resp.Header.Get("Retry-After") == "" {
 				t.Errorf("%s: no Retry-After", q.name)
 			}
-		case resp.StatusCode == http.StatusOK && q.memory && after <= cutoff:
+		case resp.StatusCode == http.StatusOK && q.local && after <= cutoff:
 			served, last = served+1, after
 		default:
 			t.Errorf("%s: %d, asked %s after the cut", q.name, resp.StatusCode, after)
@@ -171,14 +171,14 @@ func (p *partition) watch(t *testing.T, q question, since time.Time) {
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
-	if q.memory {
+	if q.local {
 		t.Logf("%s: let in %d times, the last was asked %s after the cut", q.name, served, last)
 	}
 }
 
-// put asks once.
-func (p *partition) put(t *testing.T, q question) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(t.Context(), cmp.Or(q.method, http.MethodGet), p.cut.URL+q.path, strings.NewReader(q.body))
+// sendProbe asks once.
+func (p *partition) sendProbe(t *testing.T, q probe) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(t.Context(), cmp.Or(q.method, http.MethodGet), p.isolated.URL+q.path, strings.NewReader(q.body))
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ import (
 
 // A mail waits when the backup is made. The region that is restored from it, as in a drill, sends nothing, until an operator says that it
 // is the real one.
-func TestField_surroundings13_practisedRestoreIsQuiet(t *testing.T) {
+func TestRestore_startsInQuietMode(t *testing.T) {
 	addresses, err := port.Free(1)
 	if err != nil {
 		t.Fatal(err)
@@ -36,18 +36,18 @@ func TestField_surroundings13_practisedRestoreIsQuiet(t *testing.T) {
 	if err := r.Admin(t.Context(), node, http.MethodPost, "/organizations", organization, nil); err != nil {
 		t.Fatal(err)
 	}
-	quiet := func() (answer api.Quiet) {
+	quiet := func() (status api.Quiet) {
 		t.Helper()
-		if err := r.Admin(t.Context(), node, http.MethodGet, "/quiet", nil, &answer); err != nil {
+		if err := r.Admin(t.Context(), node, http.MethodGet, "/quiet", nil, &status); err != nil {
 			t.Fatal(err)
 		}
-		return answer
+		return status
 	}
 	if before := quiet(); before.Since != nil || before.Mails != 1 {
 		t.Fatalf("the region that was founded is quiet, or has no mail to send: %+v", before)
 	}
 	file := filepath.Join(t.TempDir(), "us.backup")
-	if err := operate(t, r, node, "backup", "create", "--out", file); err != nil {
+	if err := runCLI(t, r, node, "backup", "create", "--out", file); err != nil {
 		t.Fatal(err)
 	}
 	if err := node.Kill(); err != nil {
@@ -73,8 +73,8 @@ func TestField_surroundings13_practisedRestoreIsQuiet(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second) // a loud region mails within one
-		if found := quiet(); found.Since == nil || found.Mails != 1 || len(sink.Letters()) != 0 {
-			t.Fatalf("the restored region is not quiet: %+v, %d letters", found, len(sink.Letters()))
+		if found := quiet(); found.Since == nil || found.Mails != 1 || len(sink.Messages()) != 0 {
+			t.Fatalf("the restored region is not quiet: %+v, %d letters", found, len(sink.Messages()))
 		}
 		if !strings.Contains(fetch(t.Context(), t, r, node.Ops+"/metrics"), "domicile_cluster_quiet 1") {
 			t.Error("no metric says that the region is quiet")
@@ -86,19 +86,19 @@ func TestField_surroundings13_practisedRestoreIsQuiet(t *testing.T) {
 	if err := r.Launch(t.Context(), node); err != nil {
 		t.Fatal(err)
 	}
-	if err := operate(t, r, node, "quiet", "end", "--yes"); err != nil {
+	if err := runCLI(t, r, node, "quiet", "end", "--yes"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the real region mails", func() bool { return len(sink.Letters()) == 1 })
+	eventually(t, "the real region mails", func() bool { return len(sink.Messages()) == 1 })
 	if after := quiet(); after.Since != nil {
 		t.Errorf("the region is still quiet: %+v", after)
 	}
 }
 
 // A region of processes shrinks under load. Requests go to the leaving node, too, until a balancer would have noticed that it is not ready.
-func TestField_surroundings14_shrinkingProcesses(t *testing.T) {
+func TestMembers_removalUnderLoadFailsNoRequest(t *testing.T) {
 	r := startRegion(t, nil)
-	w := newWorld(t, r)
+	f := newFixture(t, r)
 	leaving := r.Nodes[2]
 	stop := make(chan struct{}) // closed when the leaving node gets no requests any more
 	var load sync.WaitGroup
@@ -112,17 +112,17 @@ func TestField_surroundings14_shrinkingProcesses(t *testing.T) {
 					}
 				default:
 				}
-				began := time.Now()
-				id := w.provision(t, node, person(fmt.Sprintf("shrink-%d-%d", i, n), "S"))
-				w.setActive(t, node, id, false)
-				if took := time.Since(began); took > 4*time.Second {
+				start := time.Now()
+				id := f.provision(t, node, newIdPUser(fmt.Sprintf("shrink-%d-%d", i, n), "S"))
+				f.setActive(t, node, id, false)
+				if took := time.Since(start); took > 4*time.Second {
 					t.Errorf("%s took %s", node.Name, took)
 				}
 			}
 		})
 	}
 	time.Sleep(300 * time.Millisecond)
-	if err := operate(t, r, r.Nodes[0], "member", "remove", leaving.Name); err != nil {
+	if err := runCLI(t, r, r.Nodes[0], "member", "remove", leaving.Name); err != nil {
 		t.Error(err)
 	}
 	eventually(t, "the removed node is not ready", func() bool { return !leaving.Ready(t.Context()) })

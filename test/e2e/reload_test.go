@@ -11,7 +11,7 @@ import (
 )
 
 // SIGHUP ends no node: the process reads its files again, and says so.
-func TestHangUp_reloads(t *testing.T) {
+func TestSIGHUP_reloadsConfiguration(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Size = 1 })
 	node := r.Nodes[0]
 	before := node.PID()

@@ -16,43 +16,43 @@ import (
 // the moment of deactivation.
 func TestSignIn_acrossNodes(t *testing.T) {
 	r := startRegion(t, nil)
-	ada, mallory := person("ada", "Ada Byron"), person("mallory", "Mallory")
-	w := newWorld(t, r, ada, mallory)
-	id := w.provision(t, r.Nodes[1], ada)
+	ada, mallory := newIdPUser("ada", "Ada Byron"), newIdPUser("mallory", "Mallory")
+	f := newFixture(t, r, ada, mallory)
+	id := f.provision(t, r.Nodes[1], ada)
 
-	browser, resp := w.signIn(t, r.Nodes[0], r.Nodes[2], ada)
+	browser, resp := f.signIn(t, r.Nodes[0], r.Nodes[2], ada)
 	if resp.StatusCode != http.StatusOK {
 		t.Fatalf("the sign-in ended with status %d", resp.StatusCode)
 	}
 	for _, node := range r.Nodes {
 		eventually(t, "session is known at "+node.Name, func() bool {
-			status, _ := w.session(t, browser, node)
+			status, _ := f.getSession(t, browser, node)
 			return status == http.StatusOK
 		})
-		_, who := w.session(t, browser, node)
-		if org, _ := who["organization"].(map[string]any); org["slug"] != "acme" {
-			t.Errorf("%s says %v", node.Name, who)
+		_, session := f.getSession(t, browser, node)
+		if org, _ := session["organization"].(map[string]any); org["slug"] != "acme" {
+			t.Errorf("%s says %v", node.Name, session)
 		}
 	}
 
-	w.setActive(t, r.Nodes[2], id, false)
+	f.setActive(t, r.Nodes[2], id, false)
 	for _, node := range r.Nodes {
 		eventually(t, "session is refused at "+node.Name, func() bool {
-			status, _ := w.session(t, browser, node)
+			status, _ := f.getSession(t, browser, node)
 			return status == http.StatusUnauthorized
 		})
 	}
-	if _, resp := w.signIn(t, r.Nodes[0], r.Nodes[1], ada); resp.StatusCode == http.StatusOK {
+	if _, resp := f.signIn(t, r.Nodes[0], r.Nodes[1], ada); resp.StatusCode == http.StatusOK {
 		t.Error("a deactivated person signed in")
 	}
-	w.setActive(t, r.Nodes[0], id, true)
-	if status, _ := w.session(t, browser, r.Nodes[0]); status != http.StatusUnauthorized {
+	f.setActive(t, r.Nodes[0], id, true)
+	if status, _ := f.getSession(t, browser, r.Nodes[0]); status != http.StatusUnauthorized {
 		t.Errorf("reactivation brought an ended session back: status %d", status)
 	}
-	if _, resp := w.signIn(t, r.Nodes[1], r.Nodes[0], ada); resp.StatusCode != http.StatusOK {
+	if _, resp := f.signIn(t, r.Nodes[1], r.Nodes[0], ada); resp.StatusCode != http.StatusOK {
 		t.Errorf("a reactivated person is turned away with status %d", resp.StatusCode)
 	}
-	_, resp = w.signIn(t, r.Nodes[0], r.Nodes[1], mallory)
+	_, resp = f.signIn(t, r.Nodes[0], r.Nodes[1], mallory)
 	if resp.StatusCode != http.StatusForbidden {
 		t.Errorf("a person who was never provisioned got status %d", resp.StatusCode)
 	}
@@ -60,40 +60,40 @@ func TestSignIn_acrossNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shown := reference.FindSubmatch(page)
-	if shown == nil {
+	match := referencePattern.FindSubmatch(page)
+	if match == nil {
 		t.Fatalf("no reference on\n%s", page)
 	}
 	eventually(t, "the reference is in the log of sign-ins", func() bool {
-		rows := w.signIns(t, r.Nodes[2], "reference="+string(shown[1]))
+		rows := f.listSignIns(t, r.Nodes[2], "reference="+string(match[1]))
 		return len(rows) == 1 && rows[0]["reason"] == "not_provisioned" && rows[0]["address"] != ""
 	})
-	if rows := w.signIns(t, r.Nodes[1], "outcome=signed_in&user="+id); len(rows) != 2 || rows[1]["linked"] != true {
+	if rows := f.listSignIns(t, r.Nodes[1], "outcome=signed_in&user="+id); len(rows) != 2 || rows[1]["linked"] != true {
 		t.Errorf("sign-ins %v", rows)
 	}
 }
 
-// reference is what a page shows of a refusal.
-var reference = regexp.MustCompile(`Reference <code>([0-9A-Z]{8})</code>`)
+// referencePattern is what a page shows of a refusal.
+var referencePattern = regexp.MustCompile(`Reference <code>([0-9A-Z]{8})</code>`)
 
-// signIns asks a node for the log of sign-ins.
-func (w *world) signIns(t *testing.T, node *region.Node, query string) []map[string]any {
+// listSignIns asks a node for the log of sign-ins.
+func (f *fixture) listSignIns(t *testing.T, node *region.Node, query string) []map[string]any {
 	t.Helper()
-	var answer struct {
+	var resp struct {
 		Rows []map[string]any `json:"sign_ins"`
 	}
-	if err := w.Admin(t.Context(), node, http.MethodGet, "/organizations/"+w.org.ID+"/sign-ins?"+query, nil, &answer); err != nil {
+	if err := f.Admin(t.Context(), node, http.MethodGet, "/organizations/"+f.org.ID+"/sign-ins?"+query, nil, &resp); err != nil {
 		t.Fatal(err)
 	}
-	return answer.Rows
+	return resp.Rows
 }
 
 // A wrong recovery code at the emergency page is in the log too, and says whose address was typed; an outsider's leaves nothing.
-func TestSignIn_emergencyIsLogged(t *testing.T) {
+func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 	r := startRegion(t, nil)
-	w := newWorld(t, r)
+	f := newFixture(t, r)
 	change := map[string]any{"break_glass": []string{"glass@acme.example"}}
-	if err := r.Admin(t.Context(), r.Nodes[0], http.MethodPatch, "/organizations/"+w.org.ID, change, nil); err != nil {
+	if err := r.Admin(t.Context(), r.Nodes[0], http.MethodPatch, "/organizations/"+f.org.ID, change, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, email := range []string{"outsider@acme.example", "glass@acme.example"} {
@@ -114,26 +114,26 @@ func TestSignIn_emergencyIsLogged(t *testing.T) {
 		}
 	}
 	eventually(t, "the wrong code is in the log of sign-ins", func() bool {
-		rows := w.signIns(t, r.Nodes[0], "")
+		rows := f.listSignIns(t, r.Nodes[0], "")
 		return len(rows) == 1 && rows[0]["way"] == "break_glass" && rows[0]["reason"] == "recovery_wrong" && rows[0]["email"] == "glass@acme.example"
 	})
 }
 
 func TestSignIn_deletionEndsSessions(t *testing.T) {
 	r := startRegion(t, nil)
-	grace := person("grace", "Grace")
-	w := newWorld(t, r, grace)
-	id := w.provision(t, r.Nodes[0], grace)
-	browser, resp := w.signIn(t, r.Nodes[0], r.Nodes[1], grace)
+	grace := newIdPUser("grace", "Grace")
+	f := newFixture(t, r, grace)
+	id := f.provision(t, r.Nodes[0], grace)
+	browser, resp := f.signIn(t, r.Nodes[0], r.Nodes[1], grace)
 	if resp.StatusCode != http.StatusOK {
 		t.Fatalf("the sign-in ended with status %d", resp.StatusCode)
 	}
-	if status, answer := w.scim(t, r.Nodes[2], http.MethodDelete, "/Users/"+id, nil); status != http.StatusNoContent {
-		t.Fatalf("delete: status %d: %v", status, answer)
+	if status, resp := f.scim(t, r.Nodes[2], http.MethodDelete, "/Users/"+id, nil); status != http.StatusNoContent {
+		t.Fatalf("delete: status %d: %v", status, resp)
 	}
 	for _, node := range r.Nodes {
 		eventually(t, "session is refused at "+node.Name, func() bool {
-			status, _ := w.session(t, browser, node)
+			status, _ := f.getSession(t, browser, node)
 			return status == http.StatusUnauthorized
 		})
 	}

@@ -29,22 +29,22 @@ type Application struct {
 	Command  []string // starts it there
 }
 
-// Go builds the example in Go.
-func Go(t *testing.T) Application {
+// BuildGo builds the example in Go.
+func BuildGo(t *testing.T) Application {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "app")
 	check(t, region.Run(t.Context(), "go", "build", "-C", filepath.Join(Dir, "app"), "-o", binary))
 	return Application{"app", "/callback", []string{binary}}
 }
 
-// Database returns the address of a new Server.
-func Database(t *testing.T, more ...string) string {
+// StartDatabase returns the address of a new Server.
+func StartDatabase(t *testing.T, extraSQL ...string) string {
 	t.Helper()
-	return Server(t, more...).URL("postgres", "postgres")
+	return StartServer(t, extraSQL...).URL("postgres", "postgres")
 }
 
-// Server starts a PostgreSQL with the examples' tables. more are statements that add rows.
-func Server(t *testing.T, more ...string) *postgres.Server {
+// StartServer starts a PostgreSQL with the examples' tables. more are statements that add rows.
+func StartServer(t *testing.T, extraSQL ...string) *postgres.Server {
 	t.Helper()
 	server, err := postgres.New(t.Context())
 	check(t, err)
@@ -58,7 +58,7 @@ func Server(t *testing.T, more ...string) *postgres.Server {
 		check(t, err)
 		statements = append(statements, string(text))
 	}
-	_, err = db.Exec(t.Context(), strings.Join(append(statements, more...), ";\n"))
+	_, err = db.Exec(t.Context(), strings.Join(append(statements, extraSQL...), ";\n"))
 	check(t, err)
 	return server
 }

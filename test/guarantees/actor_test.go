@@ -39,8 +39,8 @@ func (o *organization) addCredential(c *credential) *credential {
 	return c
 }
 
-// credential returns the newest valid credential with a name, and creates one if there is none. It returns nil if that fails.
-func (t *turn) credential(name string, create func(*turn) *credential) *actor {
+// findOrCreateCredential returns the newest valid credential with a name, and creates one if there is none. It returns nil if that fails.
+func (t *turn) findOrCreateCredential(name string, create func(*turn) *credential) *actor {
 	for i := len(t.credentials) - 1; i >= 0; i-- {
 		if c := t.credentials[i]; c.name == name && t.now.find(c.kind, c.id) != nil {
 			return &c.actor
@@ -58,32 +58,32 @@ func (t *turn) subturn() *turn {
 }
 
 // chooseActor mostly returns an actor who may run the operation. It may sign somebody in, or create a key.
-func (t *turn) chooseActor(row api.Row) *actor {
-	if t.deleted || t.chance(30) || row.Least == api.Operator && t.chance(85) {
+func (t *turn) chooseActor(row api.Spec) *actor {
+	if t.deleted || t.chance(30) || row.MinAuthority == api.Operator && t.chance(85) {
 		return operator
 	}
 	var chosen *actor
-	switch dice := t.rng.IntN(100); {
-	case dice < 4:
+	switch roll := t.rng.IntN(100); {
+	case roll < 4:
 		foreign := t.subturn()
 		foreign.organization = pick(t, t.organizations...)
-		chosen = foreign.signedIn("owner")
-	case dice < 8:
-		chosen = t.signedIn("member")
-	case dice < 12:
-		chosen = t.credential("setup link", (*turn).createSetupLink)
-	case dice < 15:
+		chosen = foreign.signedInActor("owner")
+	case roll < 8:
+		chosen = t.signedInActor("member")
+	case roll < 12:
+		chosen = t.findOrCreateCredential("setup link", (*turn).createSetupLink)
+	case roll < 15:
 		const rights = "people:write owners:write"
-		chosen = t.credential("key "+rights, func(t *turn) *credential { return t.createKey(rights) })
-	case dice < 35:
-		right := pick(t, row.Right, row.Right, "people:write")
-		if subject, _, _ := strings.Cut(right, ":"); row.Least != api.Operator && subject != "" {
-			chosen = t.credential("key "+subject+":write", func(t *turn) *credential { return t.createKey(subject + ":write") })
+		chosen = t.findOrCreateCredential("key "+rights, func(t *turn) *credential { return t.createKey(rights) })
+	case roll < 35:
+		permission := pick(t, row.Scope, row.Scope, "people:write")
+		if subject, _, _ := strings.Cut(permission, ":"); row.MinAuthority != api.Operator && subject != "" {
+			chosen = t.findOrCreateCredential("key "+subject+":write", func(t *turn) *credential { return t.createKey(subject + ":write") })
 		}
-	case dice < 45 || dice < 85 && api.Administrator.May(row.Least):
-		chosen = t.signedIn("administrator")
+	case roll < 45 || roll < 85 && api.Administrator.AtLeast(row.MinAuthority):
+		chosen = t.signedInActor("administrator")
 	default:
-		chosen = t.signedIn("owner")
+		chosen = t.signedInActor("owner")
 	}
 	if chosen == nil {
 		return operator
@@ -91,8 +91,8 @@ func (t *turn) chooseActor(row api.Row) *actor {
 	return chosen
 }
 
-// signedIn returns the browser of a person with a role, or nil if no such person can sign in.
-func (t *turn) signedIn(role string) *actor {
+// signedInActor returns the browser of a person with a role, or nil if no such person can sign in.
+func (t *turn) signedInActor(role string) *actor {
 	user := pick(t, t.now.where("user", has("role", role), isNot("source", "root"))...)
 	if user == nil || t.deleted {
 		return nil
@@ -103,7 +103,7 @@ func (t *turn) signedIn(role string) *actor {
 			return nil
 		}
 	}
-	role = t.now.find("user", id).text("role")
+	role = t.now.find("user", id).str("role")
 	isOwner := role == "owner"
 	return &actor{
 		name: role + " " + t.names[id], browser: t.browsers[id], organization: t.organization,
@@ -147,8 +147,8 @@ func (t *turn) postForm(browser *oidctest.Browser, path string, form url.Values)
 	return must(browser.Do(request))
 }
 
-// claims signs a browser in to the application, and returns the ID token's payload and the userinfo response.
-func (t *turn) claims(browser *oidctest.Browser) []byte {
+// fetchClaims signs a browser in to the application, and returns the ID token's payload and the userinfo response.
+func (t *turn) fetchClaims(browser *oidctest.Browser) []byte {
 	const verifier, challenge = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM" // RFC 7636
 	query := url.Values{
 		"response_type": {"code"}, "client_id": {t.region.application}, "redirect_uri": {t.receiver.URL + "/callback"},
@@ -159,11 +159,11 @@ func (t *turn) claims(browser *oidctest.Browser) []byte {
 	if code == "" {
 		return nil
 	}
-	tokens := t.require(read(t.postForm(oidctest.NewBrowser(t.world), "/oidc/token", url.Values{
+	tokens := t.require(readResponse(t.postForm(oidctest.NewBrowser(t.world), "/oidc/token", url.Values{
 		"grant_type": {"authorization_code"}, "code": {code}, "code_verifier": {verifier},
 		"client_id": query["client_id"], "redirect_uri": query["redirect_uri"],
 	}), nil)).json()
-	payload := must(io.ReadAll(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(strings.Split(tokens.text("id_token"), ".")[1]))))
-	userinfo := t.require(t.send(t.region, &actor{token: tokens.text("access_token")}, http.MethodGet, "/oidc/userinfo", nil))
+	payload := must(io.ReadAll(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(strings.Split(tokens.str("id_token"), ".")[1]))))
+	userinfo := t.require(t.send(t.region, &actor{token: tokens.str("access_token")}, http.MethodGet, "/oidc/userinfo", nil))
 	return bytes.Join([][]byte{payload, userinfo.body}, nil)
 }

@@ -10,49 +10,49 @@ import (
 )
 
 // exports are the operations that return logs and events, which an export consists of besides the observed lists.
-var exports = []api.Row{
-	do.ListAudit.Row, do.SaveAudit.Row, do.ExportAudit.Row, do.ListSyncLog.Row, do.SaveSyncLog.Row, do.ListSignIns.Row, do.SaveSignIns.Row,
-	do.ListLosses.Row, do.ListCredentials.Row, do.ListEvents.Row, do.GetSnapshot.Row, do.ListRegionAudit.Row, do.Region.ListEvents.Row,
+var exports = []api.Spec{
+	do.ListAudit.Spec, do.SaveAudit.Spec, do.ExportAudit.Spec, do.ListSyncLog.Spec, do.SaveSyncLog.Spec, do.ListSignIns.Spec, do.SaveSignIns.Spec,
+	do.ListLosses.Spec, do.ListCredentials.Spec, do.ListEvents.Spec, do.GetSnapshot.Spec, do.ListRegionAudit.Spec, do.Region.ListEvents.Spec,
 }
 
 // checkErasure finds out who was erased. Their marker must disappear once nobody else has ever had it.
 func (t *transition) checkErasure() {
-	present := map[string]bool{}
-	for _, user := range t.after.everybody() {
-		if present[user.id()] = true; t.erased[user.id()] {
+	exists := map[string]bool{}
+	for _, user := range t.after.allUsers() {
+		if exists[user.id()] = true; t.erased[user.id()] {
 			t.fail(erasure, "an erased user is back", "%s", encode(user))
 		}
 	}
-	texts := map[string]string{}
-	for _, user := range slices.Concat(t.before.everybody(), t.after.everybody()) {
-		texts[user.id()] += t.before.facts[fact{"user", user.id(), "attributes"}] + user.text("display_name") + user.text("user_name") + primaryEmail(user)
+	values := map[string]string{}
+	for _, user := range slices.Concat(t.before.allUsers(), t.after.allUsers()) {
+		values[user.id()] += t.before.facts[fact{"user", user.id(), "attributes"}] + user.str("display_name") + user.str("user_name") + primaryEmail(user)
 	}
 	for _, link := range t.after.resources["link"] {
-		texts[link.text("user")] += link.text("subject")
+		values[link.str("user")] += link.str("subject")
 	}
 	for _, p := range t.people {
 		marker := p.marker()
 		if t.holders[marker] == nil {
 			t.holders[marker] = map[string]bool{}
 		}
-		for id, text := range texts {
+		for id, text := range values {
 			if strings.Contains(text, marker) {
 				t.holders[marker][id] = true
 			}
 		}
 	}
-	for _, user := range t.before.everybody() {
+	for _, user := range t.before.allUsers() {
 		// A user who was lost with a deleted organization was not erased, and may return from another backup.
-		if !present[user.id()] && !t.lossy {
+		if !exists[user.id()] && !t.lossy {
 			t.erased[user.id()] = true
 		}
 	}
 	for _, p := range t.people {
-		held, kept := false, false
+		held, remaining := false, false
 		for id := range t.holders[p.marker()] {
-			held, kept = true, kept || !t.erased[id]
+			held, remaining = true, remaining || !t.erased[id]
 		}
-		if held && !kept {
+		if held && !remaining {
 			t.forgotten = append(t.forgotten, p.marker())
 			t.checkExports(p.marker())
 			p.generation++
@@ -66,7 +66,7 @@ func (t *transition) checkExports(marker string) {
 		if row.ID == do.ListEvents.ID || row.ID == do.Region.ListEvents.ID {
 			query = "?after=oldest&page_size=1000&logs=true"
 		}
-		body := t.require(t.send(t.region, operator, http.MethodGet, address(row, t.id)+query, nil)).body
+		body := t.require(t.send(t.region, operator, http.MethodGet, operationPath(row, t.id)+query, nil)).body
 		if i := bytes.Index(body, []byte(marker)); i >= 0 {
 			t.fail(erasure, row.ID+" has a value of an erased person", "%s", body[max(0, i-300):min(len(body), i+100)])
 		}
@@ -78,7 +78,7 @@ var listedAttributes = []string{"title", "custom"}
 
 // discloses reports whether a recipient with listedAttributes should get an attribute.
 func (o *organization) discloses(name string) bool {
-	withheld := o.now.record().texts("withheld_attributes")
+	withheld := o.now.record().strs("withheld_attributes")
 	if strings.HasPrefix(name, "urn:") {
 		return !slices.Contains(withheld, name) && !slices.Contains(withheld, "custom")
 	}

@@ -47,8 +47,8 @@ func (t *transition) checkRevocations() {
 
 func (t *transition) checkSettings() {
 	before, after := t.before.record(), t.after.record()
-	for _, name := range before.texts("withheld_attributes") {
-		if !slices.Contains(after.texts("withheld_attributes"), name) && !t.chose("withheld_attributes") && !t.chose("withheld_attributes:"+name) {
+	for _, name := range before.strs("withheld_attributes") {
+		if !slices.Contains(after.strs("withheld_attributes"), name) && !t.chose("withheld_attributes") && !t.chose("withheld_attributes:"+name) {
 			t.fail(revocations, "a withheld attribute is disclosed again", "%s", name)
 		}
 	}
@@ -67,7 +67,7 @@ func (t *transition) checkSettings() {
 // checkRevokedSecrets presents the revoked credentials, because a list might only hide them.
 func (t *transition) checkRevokedSecrets() {
 	for _, c := range t.credentials {
-		path := address(do.GetOrganization.Row, t.id)
+		path := operationPath(do.GetOrganization.Spec, t.id)
 		if c.kind == "token" {
 			path = t.scimPath("/Users")
 		}
@@ -95,7 +95,7 @@ func (m *model) forgetSecrets(id string) {
 	delete(m.secrets, id)
 }
 
-func (w *world) sawSecret(secret string) {
+func (w *world) recordClientSecret(secret string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.clientSecrets = append(w.clientSecrets, secret)

@@ -47,7 +47,7 @@ type transition struct {
 	before, after *observation
 }
 
-func (t *transition) chose(what string) bool { return slices.Contains(t.chosen, what) }
+func (t *transition) chose(name string) bool { return slices.Contains(t.chosen, name) }
 
 // check observes all organizations, checks the guarantees, and updates the model.
 func (w *world) check(a *action) {
@@ -107,7 +107,7 @@ func (t *transition) checkUntouched() {
 		t.fail(isolation, "another organization was deleted or restored", "%s", t.slug)
 	}
 	if t.after != nil {
-		if changed := changes(t.before.facts, t.after.facts); len(changed) > 0 {
+		if changed := diffFacts(t.before.facts, t.after.facts); len(changed) > 0 {
 			t.fail(isolation, "another organization changed", "%s: %v", t.slug, changed)
 		}
 	}
@@ -117,7 +117,7 @@ func (t *transition) checkUntouched() {
 func (t *transition) checkLeavers() {
 	if user := t.before.find("user", t.removed); user != nil {
 		t.left[user.id()] = primaryEmail(user)
-		if slices.ContainsFunc(t.before.where("user", has("active", true), isNot("id", user.id())), sameAddress(primaryEmail(user))) {
+		if slices.ContainsFunc(t.before.where("user", has("active", true), isNot("id", user.id())), hasEmail(primaryEmail(user))) {
 			t.left[user.id()] = "" // The address is also another user's, who keeps their access.
 		}
 	}
@@ -131,13 +131,13 @@ func (t *transition) checkLeavers() {
 		}) {
 			t.left[id], email = "", ""
 		}
-		if user := t.after.find("user", id); user.is("active") || hasMore(user, nil) || len(t.after.where("session", has("user", id))) > 0 {
+		if user := t.after.find("user", id); user.is("active") || hasMoreAccess(user, nil) || len(t.after.where("session", has("user", id))) > 0 {
 			t.fail(leavers, "a user whom the identity provider removed has access", "%s", encode(user))
 		}
 		if browser := t.browsers[id]; browser != nil && t.sessionUser(t.organization, browser) != "" {
 			t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
 		}
-		if successors := t.after.where("user", has("active", true), sameAddress(email)); len(successors) > 0 {
+		if successors := t.after.where("user", has("active", true), hasEmail(email)); len(successors) > 0 {
 			t.fail(leavers, "a person whom the identity provider removed is back as another user", "%s", encode(successors))
 		}
 		if t.lossy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
@@ -146,40 +146,40 @@ func (t *transition) checkLeavers() {
 	}
 }
 
-func sameAddress(email string) func(object) bool {
+func hasEmail(email string) func(object) bool {
 	return func(user object) bool { return email != "" && primaryEmail(user) == email }
 }
 
 // ownerFields are the fields of an owner that only some callers may change.
 var ownerFields = []string{"role", "active", "source", "user_name", "display_name", "emails"}
 
-// keepRoles are operations that cannot take the role from an owner who is deactivated or deleted. The API does not show that role.
-var keepRoles = []string{"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.ID, do.UpdateUser.ID, do.CreateOrganizationKey.ID}
+// rolePreservingOperations are operations that cannot take the role from an owner who is deactivated or deleted. The API does not show that role.
+var rolePreservingOperations = []string{"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.ID, do.UpdateUser.ID, do.CreateOrganizationKey.ID}
 
 func (t *transition) checkOwners() {
-	for _, c := range changes(t.before.facts, t.after.facts) {
+	for _, c := range diffFacts(t.before.facts, t.after.facts) {
 		id := c.id
 		switch {
 		case c.kind == "link" && c.after == "":
-			id = t.before.find("link", c.id).text("user")
+			id = t.before.find("link", c.id).str("user")
 		case c.kind != "user" && c.kind != "deleted user" || !slices.Contains(ownerFields, c.field):
 			continue
 		}
-		was, is := t.before.find("user", id)["role"] == "owner" || t.dormant[id], t.after.find("user", id)["role"] == "owner"
-		if was && !t.actor.mayChangeOwners {
+		wasOwner, isOwner := t.before.find("user", id)["role"] == "owner" || t.dormant[id], t.after.find("user", id)["role"] == "owner"
+		if wasOwner && !t.actor.mayChangeOwners {
 			t.fail(owners, "an owner was changed without permission", "%s: %v", t.actor.name, c)
 		}
-		if is && !was && !t.actor.mayChangeOwners {
+		if isOwner && !wasOwner && !t.actor.mayChangeOwners {
 			t.fail(owners, "somebody became an owner without permission", "%s: %v", t.actor.name, c)
 		}
 	}
-	if t.actor.mayChangeOwners && t.before != t.after && !slices.Contains(keepRoles, t.action.operation) {
+	if t.actor.mayChangeOwners && t.before != t.after && !slices.Contains(rolePreservingOperations, t.action.operation) {
 		clear(t.dormant)
 	}
-	for _, user := range t.after.everybody() {
+	for _, user := range t.after.allUsers() {
 		if user.is("active") && user["deleted"] == nil {
 			delete(t.dormant, user.id())
-		} else if t.before.find("user", user.id())["role"] == "owner" && slices.Contains(keepRoles, t.action.operation) {
+		} else if t.before.find("user", user.id())["role"] == "owner" && slices.Contains(rolePreservingOperations, t.action.operation) {
 			t.dormant[user.id()] = true
 		}
 	}
@@ -190,7 +190,7 @@ func (t *transition) checkOwners() {
 
 // checkState searches all that a region stores, and its log, for people who must not be there.
 func (w *world) checkState(r *region) {
-	state := r.state()
+	state := r.snapshot()
 	for _, o := range w.organizations {
 		for _, marker := range o.forgotten {
 			if i := bytes.Index(state, []byte(marker)); i >= 0 {

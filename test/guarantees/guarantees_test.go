@@ -18,10 +18,10 @@ import (
 )
 
 var (
-	onlySeed  = flag.Uint64("seed", 0, "run only this seed")
-	firstSeed = flag.Uint64("first", 1, "the first seed")
-	shortened = flag.Bool("shorten", true, "shorten the sequence of a failure")
-	duration  = flag.Duration("duration", 0, "run further seeds for this long")
+	onlySeed        = flag.Uint64("seed", 0, "run only this seed")
+	firstSeed       = flag.Uint64("first", 1, "the first seed")
+	shortenFailures = flag.Bool("shorten", true, "shorten the sequence of a failure")
+	duration        = flag.Duration("duration", 0, "run further seeds for this long")
 )
 
 const (
@@ -44,8 +44,8 @@ type stepKind struct {
 
 var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps, transferSteps)
 
-// sequence returns the steps of a seed. Each seed favors some kinds, because faults need the same few operations close together.
-func sequence(seed uint64) []step {
+// generateSteps returns the steps of a seed. Each seed favors some kinds, because faults need the same few operations close together.
+func generateSteps(seed uint64) []step {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	var pool []*stepKind
 	for i := range stepKinds {
@@ -154,17 +154,17 @@ func TestGuarantees(t *testing.T) {
 	total := &tally{succeeded: map[string]int{}, reported: map[string]bool{}}
 	end := time.Now().Add(*duration)
 	more := func(n uint64) bool { // A rare operation may need a few more seeds to succeed once.
-		return n <= count || time.Now().Before(end) || *onlySeed == 0 && n <= 4*count && len(total.uncovered()) > 0
+		return n <= count || time.Now().Before(end) || *onlySeed == 0 && n <= 4*count && len(total.uncoveredOperations()) > 0
 	}
-	var taken atomic.Uint64
+	var started atomic.Uint64
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
-			for n := taken.Add(1); more(n); n = taken.Add(1) {
+			for n := started.Add(1); more(n); n = started.Add(1) {
 				seed := first + n - 1
-				steps := sequence(seed)
+				steps := generateSteps(seed)
 				if r := run(t, command.MaxLevel, steps); total.add(r) {
-					if *shortened {
+					if *shortenFailures {
 						r = shorten(t, steps, r)
 					}
 					t.Errorf("seed %d breaks the guarantee %s\n%s\n  %s", seed, r.violation.signature(), r.violation.detail, strings.Join(r.trace, "\n  "))
@@ -177,11 +177,11 @@ func TestGuarantees(t *testing.T) {
 	if *onlySeed != 0 {
 		return
 	}
-	for _, operation := range total.uncovered() {
+	for _, operation := range total.uncoveredOperations() {
 		t.Errorf("%s never succeeded: add a step for it, or list it in notGenerated", operation)
 	}
 	for operation := range total.succeeded {
-		if isListed(operation) {
+		if isNotGenerated(operation) {
 			t.Errorf("%s is generated: remove it from notGenerated", operation)
 		}
 	}
@@ -191,18 +191,18 @@ func TestGuarantees(t *testing.T) {
 func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
 	end := time.Now().Add(*duration / 10)
 	for seed := *firstSeed; seed < *firstSeed+previousLevelSeeds || time.Now().Before(end); seed++ {
-		if r := run(t, command.MaxLevel-1, sequence(seed)); r.violation != nil {
+		if r := run(t, command.MaxLevel-1, generateSteps(seed)); r.violation != nil {
 			t.Fatalf("seed %d: %s\n%s\n  %s", seed, r.violation.signature(), r.violation.detail, strings.Join(r.trace, "\n  "))
 		}
 	}
 }
 
-// uncovered returns the writing operations that have not succeeded yet, and are not listed with a reason.
-func (y *tally) uncovered() (operations []string) {
+// uncoveredOperations returns the writing operations that have not succeeded yet, and are not listed with a reason.
+func (y *tally) uncoveredOperations() (operations []string) {
 	y.mu.Lock()
 	defer y.mu.Unlock()
-	for _, row := range api.Rows() {
-		if row.Method != http.MethodGet && y.succeeded[row.ID] == 0 && !isListed(row.ID) {
+	for _, row := range api.Specs() {
+		if row.Method != http.MethodGet && y.succeeded[row.ID] == 0 && !isNotGenerated(row.ID) {
 			operations = append(operations, row.ID)
 		}
 	}
@@ -221,9 +221,9 @@ var otherOperations = []string{
 	"disclosure to an application", "disclosure to a key", "disclosure to a webhook", "disclosure to the feed",
 }
 
-func isListed(operation string) bool {
+func isNotGenerated(operation string) bool {
 	for _, group := range notGenerated {
-		if slices.ContainsFunc(group.operations, func(row api.Row) bool { return row.ID == operation }) {
+		if slices.ContainsFunc(group.operations, func(row api.Spec) bool { return row.ID == operation }) {
 			return true
 		}
 	}
@@ -233,18 +233,18 @@ func isListed(operation string) bool {
 // notGenerated lists the writing operations that no step runs.
 var notGenerated = []struct {
 	reason     string
-	operations []api.Row
+	operations []api.Spec
 }{
-	{"It needs a raft cluster, and changes no organization. See ./cluster and make chaos.", []api.Row{
-		do.RemoveMember.Row, do.AllowMember.Row, do.KeepMember.Row, do.TransferLeader.Row, do.Reseal.Row,
+	{"It needs a raft cluster, and changes no organization. See ./cluster and make chaos.", []api.Spec{
+		do.RemoveMember.Spec, do.AllowMember.Spec, do.KeepMember.Spec, do.TransferLeader.Spec, do.Reseal.Spec,
 	}},
-	{"It follows the restore of a whole region, which undoes revocations by design. See docs/backup.md.", []api.Row{do.EndQuiet.Row}},
-	{"It needs a code or link from an email or a text message, or a passkey. See ./oidc/local and ./admin/phone.", []api.Row{
-		do.MailSetup.Row, do.DeleteCredentials.Row, do.SendPhoneCode.Row, do.ConfirmOwnPhone.Row,
+	{"It follows the restore of a whole region, which undoes revocations by design. See docs/backup.md.", []api.Spec{do.EndQuiet.Spec}},
+	{"It needs a code or link from an email or a text message, or a passkey. See ./oidc/local and ./admin/phone.", []api.Spec{
+		do.MailSetup.Spec, do.DeleteCredentials.Spec, do.SendPhoneCode.Spec, do.ConfirmOwnPhone.Spec,
 	}},
-	{"The region's webhooks run the same methods as an organization's, which are generated.", []api.Row{
-		do.Region.CreateWebhook.Row, do.Region.UpdateWebhook.Row, do.Region.DeleteWebhook.Row, do.Region.RotateWebhookSecret.Row,
-		do.Region.FinishWebhookRotation.Row, do.Region.ReplayWebhook.Row, do.Region.TestWebhook.Row,
+	{"The region's webhooks run the same methods as an organization's, which are generated.", []api.Spec{
+		do.Region.CreateWebhook.Spec, do.Region.UpdateWebhook.Spec, do.Region.DeleteWebhook.Spec, do.Region.RotateWebhookSecret.Spec,
+		do.Region.FinishWebhookRotation.Spec, do.Region.ReplayWebhook.Spec, do.Region.TestWebhook.Spec,
 	}},
-	{"It needs a provider that has changed its signing algorithm, and grants nothing. See ./oidc.", []api.Row{do.PinAlgorithm.Row}},
+	{"It needs a provider that has changed its signing algorithm, and grants nothing. See ./oidc.", []api.Spec{do.PinAlgorithm.Spec}},
 }

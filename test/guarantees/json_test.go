@@ -8,12 +8,12 @@ import (
 // object is a JSON object. The test reads responses without the product's types, so that it also sees fields that are added later.
 type object map[string]any
 
-func (o object) text(name string) string {
+func (o object) str(name string) string {
 	text, _ := o[name].(string)
 	return text
 }
 
-func (o object) id() string { return o.text("id") }
+func (o object) id() string { return o.str("id") }
 
 func (o object) is(name string) bool { return o[name] == true }
 
@@ -35,7 +35,7 @@ func (o object) objects(name string) (all []object) {
 	return all
 }
 
-func (o object) texts(name string) (all []string) {
+func (o object) strs(name string) (all []string) {
 	list, _ := o[name].([]any)
 	for _, element := range list {
 		all = append(all, element.(string))

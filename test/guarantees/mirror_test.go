@@ -16,8 +16,8 @@ type mirror struct {
 
 // connect gives the mirror a new key. It continues at its cursor.
 func (m *mirror) connect(w *world, r *region) {
-	key := w.admin(r, do.CreateKey.Row, object{"name": "Mirror", "rights": []string{"events:read", "people:read"}, "attributes": listedAttributes}).json()
-	m.keyID, m.key = key.id(), actor{token: key.text("key")}
+	key := w.admin(r, do.CreateKey.Spec, object{"name": "Mirror", "rights": []string{"events:read", "people:read"}, "attributes": listedAttributes}).json()
+	m.keyID, m.key = key.id(), actor{token: key.str("key")}
 	if m.copies == nil {
 		m.copies = map[string]map[fact]string{}
 	}
@@ -39,11 +39,11 @@ func (w *world) compareMirrors() {
 			if o.region != r || o.deleted {
 				continue
 			}
-			if differences := changes(o.mirrored(), copies[o.id]); len(differences) > 0 {
+			if differences := diffFacts(o.expectedMirrorFacts(), copies[o.id]); len(differences) > 0 {
 				w.fail(feed, "the mirror differs in "+differences[0].kind+" "+differences[0].field, "the region first, then the mirror: %v", differences)
 			}
 			delete(copies, o.id)
-			w.checkWithheld(o, "a key", w.require(w.send(r, &m.key, http.MethodGet, address(do.ListUsers.Row, o.id), nil)).body)
+			w.checkWithheld(o, "a key", w.require(w.send(r, &m.key, http.MethodGet, operationPath(do.ListUsers.Spec, o.id), nil)).body)
 		}
 		if len(copies) > 0 {
 			w.fail(feed, "the mirror has an organization that the region lacks", "%v", copies)
@@ -54,7 +54,7 @@ func (w *world) compareMirrors() {
 // read applies one page, or a snapshot if the feed asks for that. It reports whether there may be more.
 func (m *mirror) read(w *world, r *region) bool {
 	page := w.send(r, &m.key, http.MethodGet, do.Region.ListEvents.Path+"?after="+url.QueryEscape(m.cursor), nil)
-	events, next := page.json().objects("events"), page.json().text("next")
+	events, next := page.json().objects("events"), page.json().str("next")
 	if page.status == http.StatusGone {
 		page = w.send(r, &m.key, http.MethodGet, do.Region.GetSnapshot.Path, nil)
 		events = page.lines()
@@ -75,7 +75,7 @@ func (m *mirror) read(w *world, r *region) bool {
 
 // apply follows docs/events.md.
 func (m *mirror) apply(event object) {
-	organization, user, team := event.text("organization"), event.object("user"), event.object("team")
+	organization, user, team := event.str("organization"), event.object("user"), event.object("team")
 	if m.copies[organization] == nil {
 		m.copies[organization] = map[fact]string{}
 	}
@@ -83,7 +83,7 @@ func (m *mirror) apply(event object) {
 	remove := func(id string) {
 		maps.DeleteFunc(facts, func(f fact, _ string) bool { return f.id == id || f.field == id })
 	}
-	switch event.text("type") {
+	switch event.str("type") {
 	case "organization.created", "organization.updated":
 		putOrganization(facts, event)
 	case "organization.deleted", "organization.moved":
@@ -95,11 +95,11 @@ func (m *mirror) apply(event object) {
 	case "role.changed":
 		putRoles(facts, user.id(), event)
 	case "team.created", "team.updated":
-		facts[fact{"team", team.id(), "name"}] = team.text("name")
+		facts[fact{"team", team.id(), "name"}] = team.str("name")
 	case "team.deleted":
 		remove(team.id())
 	case "team.member.added", "team.member.changed":
-		facts[fact{"membership", user.id(), team.id()}] = event.text("role")
+		facts[fact{"membership", user.id(), team.id()}] = event.str("role")
 	case "team.member.removed":
 		delete(facts, fact{"membership", user.id(), team.id()})
 	case "connection.created", "connection.updated":
@@ -110,15 +110,15 @@ func (m *mirror) apply(event object) {
 }
 
 func putOrganization(facts map[fact]string, organization object) {
-	facts[fact{"organization", "", "name"}] = organization.text("name")
+	facts[fact{"organization", "", "name"}] = organization.str("name")
 	facts[fact{"organization", "", "suspended"}] = encode(organization.is("suspended"))
 }
 
 func putUser(facts map[fact]string, user object) {
 	for _, field := range []string{"user_name", "display_name", "source", "external_id", "reference_id"} {
-		facts[fact{"user", user.id(), field}] = user.text(field)
+		facts[fact{"user", user.id(), field}] = user.str(field)
 	}
-	facts[fact{"user", user.id(), "emails"}] = encode(user.texts("emails"))
+	facts[fact{"user", user.id(), "emails"}] = encode(user.strs("emails"))
 	facts[fact{"user", user.id(), "active"}] = encode(user.is("active"))
 	facts[fact{"user", user.id(), "attributes"}] = ""
 	if attributes := user.object("attributes"); len(attributes) > 0 {
@@ -127,14 +127,14 @@ func putUser(facts map[fact]string, user object) {
 }
 
 func putRoles(facts map[fact]string, user string, from object) {
-	facts[fact{"user", user, "role"}], facts[fact{"user", user, "roles"}] = from.text("role"), ""
-	if roles := from.texts("roles"); len(roles) > 0 {
+	facts[fact{"user", user, "role"}], facts[fact{"user", user, "roles"}] = from.str("role"), ""
+	if roles := from.strs("roles"); len(roles) > 0 {
 		facts[fact{"user", user, "roles"}] = encode(roles)
 	}
 }
 
-// mirrored returns what a mirror should have of an organization.
-func (o *organization) mirrored() map[fact]string {
+// expectedMirrorFacts returns what a mirror should have of an organization.
+func (o *organization) expectedMirrorFacts() map[fact]string {
 	facts := map[fact]string{}
 	putOrganization(facts, o.now.record())
 	for _, user := range o.now.resources["user"] {
@@ -148,7 +148,7 @@ func (o *organization) mirrored() map[fact]string {
 		}
 	}
 	for _, team := range o.now.resources["team"] {
-		facts[fact{"team", team.id(), "name"}] = team.text("name")
+		facts[fact{"team", team.id(), "name"}] = team.str("name")
 	}
 	for _, connection := range o.now.resources["connection"] {
 		facts[fact{"connection", connection.id(), "enabled"}] = encode(connection.is("enabled"))

@@ -24,75 +24,75 @@ type observation struct {
 
 type fact struct{ kind, id, field string }
 
-// lists are the kinds of resources that an observation has.
-var lists = []struct {
-	kind   string
-	row    api.Row
-	member string // of the response, which has the list; "" if the response is the only resource
+// observedKinds are the kinds of resources that an observation has.
+var observedKinds = []struct {
+	kind  string
+	row   api.Spec
+	field string // of the response, which has the list; "" if the response is the only resource
 }{
-	{"organization", do.GetOrganization.Row, ""},
-	{"rules", do.GetAccess.Row, ""},
-	{"brand", do.GetBrand.Row, ""},
-	{"user", do.ListUsers.Row, "users"},
-	{"deleted user", do.ListDeletedUsers.Row, "deleted_users"},
-	{"group", do.ListGroups.Row, "groups"},
-	{"team", do.ListTeams.Row, "teams"},
-	{"connection", do.ListConnections.Row, "connections"},
-	{"domain", do.ListDomains.Row, "domains"},
-	{"schema", do.ListSchemas.Row, "schemas"},
-	{"webhook", do.ListWebhooks.Row, "webhooks"},
-	{"token", do.ListScimTokens.Row, "scim_tokens"},
-	{"client", do.ListScimClients.Row, "scim_clients"},
-	{"key", do.ListOrganizationKeys.Row, "keys"},
-	{"setup link", do.ListSetupLinks.Row, "setup_links"},
-	{"session", do.ListSessions.Row, "sessions"},
-	{"link", do.ListLinks.Row, "links"},
+	{"organization", do.GetOrganization.Spec, ""},
+	{"rules", do.GetAccess.Spec, ""},
+	{"brand", do.GetBrand.Spec, ""},
+	{"user", do.ListUsers.Spec, "users"},
+	{"deleted user", do.ListDeletedUsers.Spec, "deleted_users"},
+	{"group", do.ListGroups.Spec, "groups"},
+	{"team", do.ListTeams.Spec, "teams"},
+	{"connection", do.ListConnections.Spec, "connections"},
+	{"domain", do.ListDomains.Spec, "domains"},
+	{"schema", do.ListSchemas.Spec, "schemas"},
+	{"webhook", do.ListWebhooks.Spec, "webhooks"},
+	{"token", do.ListScimTokens.Spec, "scim_tokens"},
+	{"client", do.ListScimClients.Spec, "scim_clients"},
+	{"key", do.ListOrganizationKeys.Spec, "keys"},
+	{"setup link", do.ListSetupLinks.Spec, "setup_links"},
+	{"session", do.ListSessions.Spec, "sessions"},
+	{"link", do.ListLinks.Spec, "links"},
 }
 
-// volatile are the fields that change without a change of the resource itself.
-var volatile = []string{
+// volatileFields are the fields that change without a change of the resource itself.
+var volatileFields = []string{
 	"created_at", "updated_at", "version", "actor", "meta", "last_used_at", "last_ip", "last_seen_at", "opened_at", "creator_left",
 	"cursor", "deliveries", "algorithm", "algorithm_offered", "newest_secret_refused", "claimed_at", "checked_at", "verified_at",
 }
 
 // observe reads an organization as the operator. It returns nil if the organization does not exist.
 func (w *world) observe(o *organization) *observation {
-	if w.send(o.region, operator, http.MethodGet, address(do.GetOrganization.Row, o.id), nil).status == http.StatusNotFound {
+	if w.send(o.region, operator, http.MethodGet, operationPath(do.GetOrganization.Spec, o.id), nil).status == http.StatusNotFound {
 		return nil
 	}
 	seen := &observation{resources: map[string][]object{}, facts: map[fact]string{}, access: map[string][]byte{}}
-	for _, list := range lists {
+	for _, list := range observedKinds {
 		body := w.admin(o.region, list.row, nil, o.id).json()
-		if list.member == "" {
+		if list.field == "" {
 			body["id"] = cmp.Or(body.id(), list.kind)
 			seen.resources[list.kind] = []object{body}
 		} else {
-			seen.resources[list.kind] = body.objects(list.member)
+			seen.resources[list.kind] = body.objects(list.field)
 			slices.SortStableFunc(seen.resources[list.kind], compareWithoutIDs)
 		}
 	}
-	seen.record()["withheld_attributes"] = sorted(seen.record().texts("withheld_attributes"))
+	seen.record()["withheld_attributes"] = sortedArray(seen.record().strs("withheld_attributes"))
 	for _, connection := range seen.resources["connection"] {
 		delete(connection, "name") // It is generated, and numbered by the other connections.
 	}
 	for _, user := range seen.resources["user"] {
 		teams, attributes := map[string]any{}, map[string]any{}
-		access := w.admin(o.region, do.GetUserAccess.Row, nil, o.id, user.id())
+		access := w.admin(o.region, do.GetUserAccess.Spec, nil, o.id, user.id())
 		seen.access[user.id()] = access.body
 		for _, team := range access.json().objects("teams") {
 			teams[team.id()] = team["role"]
 		}
-		for _, attribute := range w.admin(o.region, do.ListUserAttributes.Row, nil, o.id, user.id()).json().objects("attributes") {
-			attributes[attribute.text("name")] = attribute["value"]
+		for _, attribute := range w.admin(o.region, do.ListUserAttributes.Spec, nil, o.id, user.id()).json().objects("attributes") {
+			attributes[attribute.str("name")] = attribute["value"]
 		}
 		user["teams"], user["attributes"] = teams, attributes
 	}
 	for kind, resources := range seen.resources {
 		for _, resource := range resources {
-			resource["id"] = cmp.Or(resource.id(), resource.text("name"))
-			o.names[resource.id()] = cmp.Or(resource.text("user_name"), resource.text("client_id"), resource.text("slug"), resource.text("name"), resource.text("display_name"), kind)
+			resource["id"] = cmp.Or(resource.id(), resource.str("name"))
+			o.names[resource.id()] = cmp.Or(resource.str("user_name"), resource.str("client_id"), resource.str("slug"), resource.str("name"), resource.str("display_name"), kind)
 			for field, value := range resource {
-				if !slices.Contains(volatile, field) {
+				if !slices.Contains(volatileFields, field) {
 					seen.facts[fact{kind, resource.id(), field}] = encode(value)
 				}
 			}
@@ -104,15 +104,15 @@ func (w *world) observe(o *organization) *observation {
 // compareWithoutIDs orders resources in the same way in every run of a seed, although their ids are random.
 func compareWithoutIDs(a, b object) int {
 	for _, field := range []string{"created_at", "name", "client_id", "user_name", "display_name", "subject", "source"} {
-		if order := strings.Compare(a.text(field), b.text(field)); order != 0 {
+		if order := strings.Compare(a.str(field), b.str(field)); order != 0 {
 			return order
 		}
 	}
 	return 0
 }
 
-// sorted returns a set of strings as a JSON array.
-func sorted(set []string) (array []any) {
+// sortedArray returns a set of strings as a JSON array.
+func sortedArray(set []string) (array []any) {
 	for _, text := range slices.Sorted(slices.Values(set)) {
 		array = append(array, text)
 	}
@@ -151,8 +151,8 @@ func (s *observation) expiredBy(now time.Time) func(object) bool {
 	}
 }
 
-// everybody returns the users and the deleted users.
-func (s *observation) everybody() []object {
+// allUsers returns the users and the deleted users.
+func (s *observation) allUsers() []object {
 	return slices.Concat(s.resources["user"], s.resources["deleted user"])
 }
 
@@ -165,7 +165,7 @@ func isNot(field string, value any) func(object) bool {
 }
 
 func primaryEmail(user object) string {
-	return append(user.texts("emails"), "")[0]
+	return append(user.strs("emails"), "")[0]
 }
 
 // change is a fact that differs between two observations. A value is "" if the fact is absent.
@@ -178,8 +178,8 @@ func (c change) String() string {
 	return fmt.Sprintf("%s %s: %s was %s, is %s", c.kind, c.id, c.field, cmp.Or(c.before, "absent"), cmp.Or(c.after, "absent"))
 }
 
-// changes returns the differences between two sets of facts, sorted by kind and field.
-func changes(before, after map[fact]string) (all []change) {
+// diffFacts returns the differences between two sets of facts, sorted by kind and field.
+func diffFacts(before, after map[fact]string) (all []change) {
 	keys := maps.Clone(before)
 	maps.Copy(keys, after)
 	for key := range keys {
@@ -195,18 +195,18 @@ func changes(before, after map[fact]string) (all []change) {
 
 var ranks = map[any]int{"member": 1, "administrator": 2, "owner": 3}
 
-// hasMore reports whether a user has a role or a team that another version of the user lacks. Either may be nil.
-func hasMore(user, other object) bool {
+// hasMoreAccess reports whether a user has a role or a team that another version of the user lacks. Either may be nil.
+func hasMoreAccess(user, other object) bool {
 	for team, role := range user.object("teams") {
 		if ranks[role] > ranks[other.object("teams")[team]] {
 			return true
 		}
 	}
 	return ranks[user["role"]] > ranks[other["role"]] ||
-		slices.ContainsFunc(user.texts("roles"), func(role string) bool { return !slices.Contains(other.texts("roles"), role) })
+		slices.ContainsFunc(user.strs("roles"), func(role string) bool { return !slices.Contains(other.strs("roles"), role) })
 }
 
-// gainers counts the people who have more access in one observation than in another.
-func (s *observation) gainers(other *observation) int {
-	return len(s.where("user", func(user object) bool { return hasMore(user, other.find("user", user.id())) }))
+// countWithMoreAccess counts the people who have more access in one observation than in another.
+func (s *observation) countWithMoreAccess(other *observation) int {
+	return len(s.where("user", func(user object) bool { return hasMoreAccess(user, other.find("user", user.id())) }))
 }

@@ -50,16 +50,16 @@ func (w *world) newRegion(description directory.Region) *region {
 	parts.Applications = parts.Providers.HTTP()
 	parts.SignIn = &http.Client{Transport: roundTripper(func(request *http.Request) (*http.Response, error) {
 		if _, secret, ok := request.BasicAuth(); ok {
-			w.sawSecret(secret)
+			w.recordClientSecret(secret)
 		}
 		return parts.Providers.HTTP().Transport.RoundTrip(request)
 	})}
-	parts.Backups = &backup.Store{Place: r.location, Identity: parts.Identity, Open: func(file io.Reader) (io.Reader, error) { return file, nil }}
+	parts.Backups = &backup.Store{Location: r.location, Identity: parts.Identity, Open: func(file io.Reader) (io.Reader, error) { return file, nil }}
 	r.services = must(services.New(parts))
 	r.services.HTTP.Limiter = nil
 	r.handler = must(httpapi.New(r.services.HTTP))
 	key := must(oidc.NewSigningKey(parts.Keyring, identity, w.clock.Now(), directory.KeyIDToken, ""))
-	r.ledger.Must("", &key)
+	r.ledger.MustApply("", &key)
 	return r
 }
 
@@ -82,8 +82,8 @@ func (withoutDeadlines) SetReadDeadline(time.Time) error { return nil }
 
 func (withoutDeadlines) SetWriteDeadline(time.Time) error { return nil }
 
-// state returns all that the ledger stores.
-func (r *region) state() []byte {
+// snapshot returns all that the ledger stores.
+func (r *region) snapshot() []byte {
 	var snapshot bytes.Buffer
 	must(0, r.ledger.FSM.View().Snapshot(&snapshot))
 	return snapshot.Bytes()

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/api"
 )
 
-// address fills in the parameters of an operation's path, in order.
-func address(row api.Row, ids ...string) string {
+// operationPath fills in the parameters of an operation's path, in order.
+func operationPath(row api.Spec, ids ...string) string {
 	segments := strings.Split(row.Path, "/")
 	for i, segment := range segments {
 		if strings.HasPrefix(segment, ":") {
@@ -36,24 +36,24 @@ func (w *world) send(r *region, by *actor, method, path string, body any) respon
 	request.Header.Set("Content-Type", "application/json")
 	if by.browser != nil {
 		request.Header.Set("Sec-Fetch-Site", "same-origin")
-		return read(by.browser.Do(request))
+		return readResponse(by.browser.Do(request))
 	}
 	request.Header.Set("Authorization", "Bearer "+by.token)
-	return read(r.serve(request), nil)
+	return readResponse(r.serve(request), nil)
 }
 
-func read(received *http.Response, err error) response {
+func readResponse(received *http.Response, err error) response {
 	must(0, err)
 	defer received.Body.Close()
 	return response{received.StatusCode, must(io.ReadAll(received.Body))}
 }
 
 // admin runs an operation as the operator without checking the guarantees. It must succeed.
-func (w *world) admin(r *region, row api.Row, body any, ids ...string) response {
+func (w *world) admin(r *region, row api.Spec, body any, ids ...string) response {
 	if row.Method != http.MethodGet {
 		w.succeeded[row.ID]++
 	}
-	return w.require(w.send(r, operator, row.Method, address(row, ids...), body))
+	return w.require(w.send(r, operator, row.Method, operationPath(row, ids...), body))
 }
 
 func (w *world) require(r response) response {
@@ -105,10 +105,10 @@ func pick[T any](t *turn, from ...T) T {
 	return from[t.rng.IntN(len(from))]
 }
 
-func (t *turn) person() *person { return pick(t, t.people...) }
+func (t *turn) pickPerson() *person { return pick(t, t.people...) }
 
-// any returns a resource of a kind that meets all conditions, or nil. Now and then it is one of another organization.
-func (t *turn) any(kind string, conditions ...func(object) bool) object {
+// pickResource returns a resource of a kind that meets all conditions, or nil. Now and then it is one of another organization.
+func (t *turn) pickResource(kind string, conditions ...func(object) bool) object {
 	from := t.organization
 	if t.chance(3) {
 		from = pick(t, t.organizations...)
@@ -116,8 +116,8 @@ func (t *turn) any(kind string, conditions ...func(object) bool) object {
 	return pick(t, from.now.where(kind, conditions...)...)
 }
 
-// expiry returns nil, or a time that passes only when the clock jumps by days.
-func (t *turn) expiry() any {
+// randomExpiry returns nil, or a time that passes only when the clock jumps by days.
+func (t *turn) randomExpiry() any {
 	if t.chance(25) {
 		return t.clock.Now().Add(36 * time.Hour)
 	}
@@ -129,18 +129,18 @@ func (t *turn) as(by *actor) *turn {
 	return t
 }
 
-func (t *turn) choosing(chosen ...string) *turn {
+func (t *turn) withChosen(chosen ...string) *turn {
 	t.next.chosen = chosen
 	return t
 }
 
 // do runs an operation and checks the guarantees. The ids follow the organization's id, if the path has one. It sends nothing if an id is
 // empty, which means that the organization has no such resource.
-func (t *turn) do(row api.Row, body any, ids ...string) response {
+func (t *turn) do(row api.Spec, body any, ids ...string) response {
 	return t.doWithQuery(row, "", body, ids...)
 }
 
-func (t *turn) doWithQuery(row api.Row, query string, body any, ids ...string) response {
+func (t *turn) doWithQuery(row api.Spec, query string, body any, ids ...string) response {
 	for _, id := range ids {
 		if id == "" {
 			t.next = action{}
@@ -155,7 +155,7 @@ func (t *turn) doWithQuery(row api.Row, query string, body any, ids ...string) r
 		t.next = action{}
 		t.actor, t.next = t.chooseActor(row), intent
 	}
-	path := address(row, ids...) + query
+	path := operationPath(row, ids...) + query
 	return t.perform(row.ID, row.Method+" "+path, body, func() response { return t.send(t.region, t.actor, row.Method, path, body) })
 }
 
@@ -177,7 +177,7 @@ func (t *turn) perform(operation, description string, body any, send func() resp
 		t.succeeded[operation]++
 	} else {
 		a.chosen, a.removed = nil, ""
-		t.trace[line] += fmt.Sprintf(" %.100s", a.response.json().text("detail"))
+		t.trace[line] += fmt.Sprintf(" %.100s", a.response.json().str("detail"))
 	}
 	t.check(&a)
 	return a.response

@@ -9,13 +9,13 @@ import (
 )
 
 // preview runs an operation that must change nothing.
-func (t *turn) preview(row api.Row, body any, ids ...string) response {
+func (t *turn) preview(row api.Spec, body any, ids ...string) response {
 	if t.actor == nil {
 		t.actor = t.chooseActor(row)
 	}
 	before, deleted := t.now, t.deleted
 	predicted := t.do(row, body, ids...)
-	if changed := changes(before.facts, t.now.facts); len(changed) > 0 || deleted != t.deleted {
+	if changed := diffFacts(before.facts, t.now.facts); len(changed) > 0 || deleted != t.deleted {
 		t.fail(previews, "a preview changed something", "%v", changed)
 	}
 	return predicted
@@ -23,28 +23,28 @@ func (t *turn) preview(row api.Row, body any, ids ...string) response {
 
 // checkCounts compares the numbers of people in a preview with those who really gained and lost access.
 func (t *turn) checkCounts(predicted object, before *observation) {
-	if gain, lose := t.now.gainers(before), before.gainers(t.now); predicted.number("gain") != gain || predicted.number("lose") != lose {
+	if gain, lose := t.now.countWithMoreAccess(before), before.countWithMoreAccess(t.now); predicted.number("gain") != gain || predicted.number("lose") != lose {
 		t.fail(previews, "other numbers of people gained or lost access than predicted", "%d gained, %d lost: %v; predicted: %s",
-			gain, lose, changes(before.facts, t.now.facts), encode(predicted))
+			gain, lose, diffFacts(before.facts, t.now.facts), encode(predicted))
 	}
 }
 
-func (t *turn) changeRules() {
+func (t *turn) changeGroupMappings() {
 	rules := object{"default_role": pick(t, "member", "member", "administrator")}
-	if group := t.any("group"); group != nil {
+	if group := t.pickResource("group"); group != nil {
 		rules["roles"] = []object{{"group": group.id(), "role": pick(t, roles...)}}
 	}
 	mode := pick(t, "auto", "manual")
-	if group, team := t.any("group"), t.manualTeam(); mode == "manual" && group != nil && team != nil {
+	if group, team := t.pickResource("group"), t.pickManualTeam(); mode == "manual" && group != nil && team != nil {
 		rules["teams"] = []object{{"group": group.id(), "team": team.id()}}
 	}
 	settings := object{"mode": mode, mode: rules, "owner_by_group": t.chance(60)}
-	predicted := t.preview(do.PreviewAccess.Row, settings)
+	predicted := t.preview(do.PreviewAccess.Spec, settings)
 	before := t.now
 	if settings["confirm"] = "owner"; predicted.ok() {
 		settings["preview"] = predicted.json()["preview"]
 	}
-	actual := t.do(do.PutAccess.Row, settings)
+	actual := t.do(do.PutAccess.Spec, settings)
 	if actual.ok() != predicted.ok() && (actual.ok() || actual.status == http.StatusForbidden) && t.actor.browser != nil {
 		t.fail(previews, "the preview and the change have different permissions", "%s, then %s", predicted.body, actual.body)
 	}
@@ -54,9 +54,9 @@ func (t *turn) changeRules() {
 }
 
 func (t *turn) renameUsers() {
-	predicted := t.preview(do.RenameUsers.Row, object{"dry_run": true})
+	predicted := t.preview(do.RenameUsers.Spec, object{"dry_run": true})
 	before := t.now
-	actual := t.do(do.RenameUsers.Row, object{"dry_run": false})
+	actual := t.do(do.RenameUsers.Spec, object{"dry_run": false})
 	if !predicted.ok() {
 		return
 	}
@@ -67,7 +67,7 @@ func (t *turn) renameUsers() {
 	for _, rename := range predicted.json().objects("renames") {
 		want[rename.id()] = encode(rename["to"])
 	}
-	for _, c := range changes(before.facts, t.now.facts) {
+	for _, c := range diffFacts(before.facts, t.now.facts) {
 		if c.kind == "user" && c.field == "user_name" {
 			got[c.id] = c.after
 		}
@@ -79,11 +79,11 @@ func (t *turn) renameUsers() {
 
 // disableConnection lets the provisioned people sign in before and after it, and compares who is locked out with the preview.
 func (t *turn) disableConnection() {
-	id := t.any("connection", has("enabled", true)).id()
+	id := t.pickResource("connection", has("enabled", true)).id()
 	canSignIn := func(user object) bool { return t.subturn().signIn(primaryEmail(user)) == user.id() }
 	admitted := t.now.where("user", has("source", "scim"), has("active", true), canSignIn)
-	predicted := t.as(operator).preview(do.PreviewSignIn.Row, object{"disable_connection": id})
-	if !predicted.ok() || !t.do(do.DisableConnection.Row, nil, id).ok() {
+	predicted := t.as(operator).preview(do.PreviewSignIn.Spec, object{"disable_connection": id})
+	if !predicted.ok() || !t.do(do.DisableConnection.Spec, nil, id).ok() {
 		return
 	}
 	for _, user := range admitted {
@@ -93,14 +93,14 @@ func (t *turn) disableConnection() {
 		}
 	}
 	if t.chance(70) {
-		t.choosing(id).do(do.EnableConnection.Row, nil, id)
+		t.withChosen(id).do(do.EnableConnection.Spec, nil, id)
 	}
 }
 
 // previewSteps run an operation after its preview, and compare them.
 var previewSteps = []stepKind{
-	{4, (*turn).changeRules},
-	{1, func(t *turn) { t.do(do.TakeOverGroups.Row, object{}) }},
+	{4, (*turn).changeGroupMappings},
+	{1, func(t *turn) { t.do(do.TakeOverGroups.Spec, object{}) }},
 	{2, (*turn).renameUsers},
 	{1, (*turn).disableConnection},
 }

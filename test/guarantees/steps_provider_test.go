@@ -8,8 +8,8 @@ import (
 
 const schemaURN = "urn:example:hr"
 
-// schema returns an extension schema with a number of attributes.
-func schema(size int) object {
+// newSchema returns an extension schema with a number of attributes.
+func newSchema(size int) object {
 	var attributes []object
 	for i := range size {
 		attributes = append(attributes, object{"name": fmt.Sprint("a", i), "type": "string"})
@@ -17,8 +17,8 @@ func schema(size int) object {
 	return object{"id": schemaURN, "resource": "User", "attributes": attributes}
 }
 
-// document returns a version of a person's SCIM resource. Odd versions have a user name that is not the address.
-func (p *person) document(version int) object {
+// scimResource returns a version of a person's SCIM resource. Odd versions have a user name that is not the address.
+func (p *person) scimResource(version int) object {
 	name := p.email()
 	if version%2 == 1 {
 		name = "login." + p.marker()
@@ -30,15 +30,15 @@ func (p *person) document(version int) object {
 	}
 }
 
-func group(name string, members []object) object {
+func newGroup(name string, members []object) object {
 	return object{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": name, "members": members}
 }
 
-func patch(operations ...object) object {
+func newPatch(operations ...object) object {
 	return object{"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"}, "Operations": operations}
 }
 
-func replace(path string, value any) object {
+func replaceOp(path string, value any) object {
 	return object{"op": "replace", "path": path, "value": value}
 }
 
@@ -50,17 +50,17 @@ func (t *turn) scim(method, resource, id string, body any) {
 			return
 		}
 	}
-	idp := t.credential("IdP", (*turn).createToken)
+	idp := t.findOrCreateCredential("IdP", (*turn).createToken)
 	if idp == nil {
 		return
 	}
 	var predicted response
 	if record := t.now.record(); t.chance(15) && record["scim"] == "active" && !record.is("scim_paused") {
-		trial := object{"method": method, "path": path}
+		dryRun := object{"method": method, "path": path}
 		if body != nil {
-			trial["body"] = body
+			dryRun["body"] = body
 		}
-		predicted = t.subturn().as(operator).preview(do.DryRunScim.Row, trial)
+		predicted = t.subturn().as(operator).preview(do.DryRunScim.Spec, dryRun)
 	}
 	t.next = intent
 	actual := t.as(idp).perform("SCIM "+method+" "+resource, method+" "+path, body, func() response {
@@ -71,16 +71,16 @@ func (t *turn) scim(method, resource, id string, body any) {
 	}
 }
 
-func (t *turn) provisioned() object { return t.any("user", has("source", "scim")) }
+func (t *turn) pickProvisionedUser() object { return t.pickResource("user", has("source", "scim")) }
 
-// ownPerson returns the person who has a user's address. Users of another organization get somebody of this one.
-func (t *turn) ownPerson(user object) *person {
+// personOf returns the person who has a user's address. Users of another organization get somebody of this one.
+func (t *turn) personOf(user object) *person {
 	for _, p := range t.people {
 		if email := primaryEmail(user); email == p.email() || email == p.otherEmail() {
 			return p
 		}
 	}
-	return t.person()
+	return t.pickPerson()
 }
 
 var groupNames = []string{"Engineering", "Sales", "Support"}
@@ -88,41 +88,41 @@ var groupNames = []string{"Engineering", "Sales", "Support"}
 // providerSteps are what the identity provider does, and time.
 var providerSteps = []stepKind{
 	{8, func(t *turn) {
-		p := t.person()
-		t.choosing(p.email()).scim(http.MethodPost, "Users", "", p.document(t.rng.IntN(4)))
+		p := t.pickPerson()
+		t.withChosen(p.email()).scim(http.MethodPost, "Users", "", p.scimResource(t.rng.IntN(4)))
 	}},
 	{3, func(t *turn) {
-		user := t.provisioned()
-		p := t.ownPerson(user)
-		t.choosing(user.id(), p.email()).scim(http.MethodPut, "Users", user.id(), p.document(t.rng.IntN(4)))
+		user := t.pickProvisionedUser()
+		p := t.personOf(user)
+		t.withChosen(user.id(), p.email()).scim(http.MethodPut, "Users", user.id(), p.scimResource(t.rng.IntN(4)))
 	}},
 	{5, func(t *turn) {
 		user := pick(t, t.now.where("user", has("source", "scim"))...)
 		t.next.removed = user.id()
-		t.scim(http.MethodPatch, "Users", user.id(), patch(replace("active", false), replace("title", "title."+t.ownPerson(user).marker()+"left")))
+		t.scim(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", false), replaceOp("title", "title."+t.personOf(user).marker()+"left")))
 	}},
 	{2, func(t *turn) {
-		id := t.any("user", has("active", false)).id()
-		t.choosing(id).scim(http.MethodPatch, "Users", id, patch(replace("active", true)))
+		id := t.pickResource("user", has("active", false)).id()
+		t.withChosen(id).scim(http.MethodPatch, "Users", id, newPatch(replaceOp("active", true)))
 	}},
 	{1, func(t *turn) { // The request fails, and the sync log keeps its body.
 		user := pick(t, t.now.where("user", has("source", "scim"))...)
-		t.scim(http.MethodPatch, "Users", user.id(), patch(replace("active", "maybe "+t.ownPerson(user).marker())))
+		t.scim(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", "maybe "+t.personOf(user).marker())))
 	}},
 	{5, func(t *turn) {
-		t.next.removed = t.provisioned().id()
+		t.next.removed = t.pickProvisionedUser().id()
 		t.scim(http.MethodDelete, "Users", t.next.removed, nil)
 	}},
-	{2, func(t *turn) { t.scim(http.MethodPost, "Groups", "", group(pick(t, groupNames...), []object{})) }},
+	{2, func(t *turn) { t.scim(http.MethodPost, "Groups", "", newGroup(pick(t, groupNames...), []object{})) }},
 	{4, func(t *turn) {
 		user := pick(t, t.now.where("user", has("source", "scim"))...)
-		members := []object{{"value": user.id(), "display": user.text("display_name")}}
-		t.scim(http.MethodPatch, "Groups", t.any("group").id(), patch(object{"op": pick(t, "add", "add", "remove"), "path": "members", "value": members}))
+		members := []object{{"value": user.id(), "display": user.str("display_name")}}
+		t.scim(http.MethodPatch, "Groups", t.pickResource("group").id(), newPatch(object{"op": pick(t, "add", "add", "remove"), "path": "members", "value": members}))
 	}},
-	{1, func(t *turn) { t.scim(http.MethodDelete, "Groups", t.any("group").id(), nil) }},
+	{1, func(t *turn) { t.scim(http.MethodDelete, "Groups", t.pickResource("group").id(), nil) }},
 	{5, func(t *turn) {
-		if id := t.signIn(t.person().email()); id != "" {
-			t.checkWithheld(t.organization, "an application", t.claims(t.browsers[id]))
+		if id := t.signIn(t.pickPerson().email()); id != "" {
+			t.checkWithheld(t.organization, "an application", t.fetchClaims(t.browsers[id]))
 		}
 	}},
 	{2, func(t *turn) {

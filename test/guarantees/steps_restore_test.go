@@ -14,7 +14,7 @@ func (t *turn) restoreRequest() (request object, also []string) {
 	request = object{"backup": pick(t, t.backups...), "exactly": !t.deleted && t.chance(20)}
 	if t.chance(35) {
 		var held []string
-		for _, step := range t.subturn().as(operator).preview(do.PreviewRecovery.Row, request).json().objects("steps") {
+		for _, step := range t.subturn().as(operator).preview(do.PreviewRecovery.Spec, request).json().objects("steps") {
 			if step["outcome"] == "chosen" {
 				held = append(held, step.id())
 			}
@@ -32,9 +32,9 @@ func (t *turn) restoreRequest() (request object, also []string) {
 // restore previews a restore, runs it, and compares the two. It returns nil if the restore was refused.
 func (t *turn) restore(request object, also []string) object {
 	t.as(operator)
-	predicted := t.preview(do.PreviewRecovery.Row, request)
+	predicted := t.preview(do.PreviewRecovery.Spec, request)
 	before, wasDeleted := t.now, t.deleted
-	actual := t.choosing(also...).do(do.RecoverOrganization.Row, request)
+	actual := t.withChosen(also...).do(do.RecoverOrganization.Spec, request)
 	if predicted.status != actual.status {
 		t.fail(previews, "the preview has another status than the restore", "%s, then %s", predicted.body, actual.body)
 	}
@@ -55,8 +55,8 @@ func (t *turn) restore(request object, also []string) object {
 	return actual.json()
 }
 
-// derived reports whether a change can follow from the change of another resource.
-func derived(c change) bool {
+// isDerivedChange reports whether a change can follow from the change of another resource.
+func isDerivedChange(c change) bool {
 	return slices.Contains([]string{"session", "link", "group", "team", "deleted user"}, c.kind) ||
 		c.kind == "user" && slices.Contains([]string{"role", "roles", "teams"}, c.field) ||
 		c.kind == "client" && c.field == "tokens" || c.kind == "rules" && (c.field == "auto" || c.field == "manual") // They show the names of groups and teams.
@@ -64,7 +64,7 @@ func derived(c change) bool {
 
 // checkListed checks that a preview had a step for each resource that changed.
 func (t *turn) checkListed(predicted object, before *observation) {
-	for _, c := range changes(before.facts, t.now.facts) {
+	for _, c := range diffFacts(before.facts, t.now.facts) {
 		listed := slices.ContainsFunc(predicted.objects("steps"), func(step object) bool {
 			resource, _, _ := strings.Cut(step.id(), ":") // A step may be about one field.
 			ofOrganization := c.kind == "organization" && (step["part"] == "settings" || step["part"] == "domains")
@@ -72,7 +72,7 @@ func (t *turn) checkListed(predicted object, before *observation) {
 		})
 		hidden := c.field == "attributes" && c.kind == "user" && // The operator does not see withheld attributes.
 			encode(before.record()["withheld_attributes"]) != encode(t.now.record()["withheld_attributes"])
-		if !listed && !hidden && (!derived(c) || predicted.number("done") == 0) {
+		if !listed && !hidden && (!isDerivedChange(c) || predicted.number("done") == 0) {
 			t.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c, encode(predicted["steps"]))
 		}
 	}
@@ -83,9 +83,9 @@ func (t *turn) checkNewValues(predicted object) {
 	announced := map[fact]string{}
 	for _, step := range predicted.objects("steps") {
 		for _, field := range step.objects("fields") {
-			if step["outcome"] == "done" && slices.Contains([]string{"user_name", "display_name", "active", "enabled"}, field.text("field")) {
+			if step["outcome"] == "done" && slices.Contains([]string{"user_name", "display_name", "active", "enabled"}, field.str("field")) {
 				id, _, _ := strings.Cut(step.id(), ":")
-				announced[fact{id: id, field: field.text("field")}] = field.text("new")
+				announced[fact{id: id, field: field.str("field")}] = field.str("new")
 			}
 		}
 	}
@@ -102,19 +102,19 @@ func (t *turn) checkNewValues(predicted object) {
 func (t *turn) restoreAndUndo() {
 	before := t.now
 	restored := t.restore(t.restoreRequest())
-	if restored.text("undo") == "" || t.chance(50) {
+	if restored.str("undo") == "" || t.chance(50) {
 		return
 	}
 	temporary := t.temporaryAccess(before)
 	undo := object{"backup": restored["undo"], "exactly": true}
-	if also := restored.texts("undo_also"); len(also) > 0 {
+	if also := restored.strs("undo_also"); len(also) > 0 {
 		undo["also"] = also
 	}
-	undone := t.restore(undo, restored.texts("undo_also"))
+	undone := t.restore(undo, restored.strs("undo_also"))
 	if undone == nil {
 		t.fail(previews, "an undo was refused", "%s", restored["undo"])
 	}
-	for _, c := range changes(before.facts, t.now.facts) {
+	for _, c := range diffFacts(before.facts, t.now.facts) {
 		if !undoMayLeave(c, before, t.now, temporary) {
 			t.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v; restore: %s; undo: %s", c, encode(restored["steps"]), encode(undone["steps"]))
 		}
@@ -139,12 +139,12 @@ func (t *turn) temporaryAccess(before *observation) map[string]bool {
 
 // undoMayLeave reports whether an undo may leave a change. docs/backup.md lists these cases.
 func undoMayLeave(c change, before, after *observation, temporary map[string]bool) bool {
-	ofAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) || c.kind == "team" && c.after == ""
-	if ofAccess && temporary[c.id] && after.gainers(before) == 0 { // Such access never returns once it has ended.
+	affectsAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) || c.kind == "team" && c.after == ""
+	if affectsAccess && temporary[c.id] && after.countWithMoreAccess(before) == 0 { // Such access never returns once it has ended.
 		return true
 	}
 	user := before.find(c.kind, c.id)
-	shared := len(before.where("user", sameAddress(primaryEmail(user)), isNot("id", c.id))) > 0
+	shared := len(before.where("user", hasEmail(primaryEmail(user)), isNot("id", c.id))) > 0
 	if shared && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
 		return true // A user cannot return to an address that another user has.
 	}
@@ -169,13 +169,13 @@ func (t *turn) deleteOrganization() {
 	if len(t.backups) == 0 || t.chance(20) {
 		t.takeBackup()
 	}
-	t.actor = t.chooseActor(do.DeleteOrganization.Row)
+	t.actor = t.chooseActor(do.DeleteOrganization.Spec)
 	full := t.chance(25)
 	if full {
 		t.trace = append(t.trace, "the backup location is full during the next request")
 	}
 	t.region.location.setFull(full)
-	deleted := t.do(do.DeleteOrganization.Row, nil)
+	deleted := t.do(do.DeleteOrganization.Spec, nil)
 	t.region.location.setFull(false)
 	if t.actor == operator {
 		t.require(deleted)
@@ -195,7 +195,7 @@ func (t *turn) restoreDeleted() {
 	if s.restore(request, also) == nil || t.deleted {
 		t.fail(availability, "a deleted organization cannot be restored", "%s", t.slug)
 	}
-	for _, c := range changes(before.facts, t.now.facts) {
+	for _, c := range diffFacts(before.facts, t.now.facts) {
 		if onlyUndo && c.kind != "session" && !t.followsFromExpiry(c, before) {
 			t.fail(previews, "undoing a deletion changed "+c.kind+" "+c.field, "%v", c)
 		}
@@ -214,7 +214,7 @@ func (t *turn) followsFromExpiry(c change, before *observation) bool {
 	case "team":
 		return slices.ContainsFunc(before.where("user", expired), func(user object) bool { return user.object("teams")[c.id] != nil })
 	case "link":
-		return expired(before.find("user", before.find("link", c.id).text("user")))
+		return expired(before.find("user", before.find("link", c.id).str("user")))
 	}
 	return expired(before.find(c.kind, c.id))
 }

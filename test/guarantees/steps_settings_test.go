@@ -18,12 +18,12 @@ func (w *world) newConnection(domain string, justInTime bool) object {
 
 // registerClient registers a connection at the identity provider, for both regions.
 func (w *world) registerClient(connection object, secret string) {
-	client := oidctest.Client{ID: connection.text("client_id"), Secret: secret}
+	client := oidctest.Client{ID: connection.str("client_id"), Secret: secret}
 	for _, r := range w.regions {
 		client.RedirectURIs = append(client.RedirectURIs, r.URL+"/signin-oidc/"+connection.id())
 	}
 	w.provider.SetClient(client)
-	w.clientDomains[client.ID] = connection.texts("domains")[0]
+	w.clientDomains[client.ID] = connection.strs("domains")[0]
 }
 
 // freeDomain returns a domain without a connection, if the organization has one.
@@ -37,50 +37,50 @@ func (t *turn) freeDomain() string {
 }
 
 func (t *turn) updateOrganization(field string, change object) {
-	t.choosing(field).do(do.UpdateOrganization.Row, change)
+	t.withChosen(field).do(do.UpdateOrganization.Spec, change)
 }
 
 // requestConnection takes a change of a connection through its review.
 func (t *turn) requestConnection() {
 	connection := pick(t, t.now.resources["connection"]...)
-	created := t.subturn().do(do.CreateConnectionRequest.Row, object{"connection": connection.id(), "max_age": 3600})
+	created := t.subturn().do(do.CreateConnectionRequest.Spec, object{"connection": connection.id(), "max_age": 3600})
 	id, version := created.json().id(), created.json()["version"]
-	advance := func(row api.Row, body object) bool {
+	advance := func(row api.Spec, body object) bool {
 		body["version"] = version
 		s := t.subturn().as(operator)
 		if row.ID == do.ActivateConnectionRequest.ID || row.ID == do.EnableConnectionRequest.ID {
-			s.choosing(connection.id())
+			s.withChosen(connection.id())
 		}
 		done := s.do(row, body, id)
 		version = done.json()["version"]
 		return done.ok()
 	}
-	if !advance(do.EditConnectionRequest.Row, object{"prompt": "login"}) || !advance(do.SubmitConnectionRequest.Row, object{}) {
+	if !advance(do.EditConnectionRequest.Spec, object{"prompt": "login"}) || !advance(do.SubmitConnectionRequest.Spec, object{}) {
 		return
 	}
 	if t.chance(50) {
-		advance(pick(t, do.WithdrawConnectionRequest.Row, do.ReturnConnectionRequest.Row), object{"note": "Not yet."})
-		t.subturn().do(do.DeleteConnectionRequest.Row, nil, id)
+		advance(pick(t, do.WithdrawConnectionRequest.Spec, do.ReturnConnectionRequest.Spec), object{"note": "Not yet."})
+		t.subturn().do(do.DeleteConnectionRequest.Spec, nil, id)
 		return
 	}
-	_ = advance(do.ApproveConnectionRequest.Row, object{}) && advance(do.ActivateConnectionRequest.Row, object{}) &&
-		advance(do.DisableConnectionRequest.Row, object{}) && advance(do.EnableConnectionRequest.Row, object{})
+	_ = advance(do.ApproveConnectionRequest.Spec, object{}) && advance(do.ActivateConnectionRequest.Spec, object{}) &&
+		advance(do.DisableConnectionRequest.Spec, object{}) && advance(do.EnableConnectionRequest.Spec, object{})
 }
 
 // restartDirectorySync turns SCIM off, which lets people change what the identity provider left, and takes it through its review again.
 func (t *turn) restartDirectorySync() {
 	t.as(operator).updateOrganization("scim", object{"scim": "off"})
-	t.subturn().do(do.DeleteGroup.Row, nil, t.any("group").id())
-	t.subturn().do(do.DeleteUser.Row, nil, t.provisioned().id())
-	t.do(do.RequestDirectorySync.Row, nil)
+	t.subturn().do(do.DeleteGroup.Spec, nil, t.pickResource("group").id())
+	t.subturn().do(do.DeleteUser.Spec, nil, t.pickProvisionedUser().id())
+	t.do(do.RequestDirectorySync.Spec, nil)
 	if t.chance(50) {
-		t.do(do.WithdrawDirectorySync.Row, nil)
+		t.do(do.WithdrawDirectorySync.Spec, nil)
 	} else {
-		t.do(do.ReturnDirectorySync.Row, object{"note": "Not yet."})
+		t.do(do.ReturnDirectorySync.Spec, object{"note": "Not yet."})
 	}
-	t.do(do.RequestDirectorySync.Row, nil)
-	t.do(do.ApproveDirectorySync.Row, object{})
-	if !t.do(do.ActivateDirectorySync.Row, nil).ok() {
+	t.do(do.RequestDirectorySync.Spec, nil)
+	t.do(do.ApproveDirectorySync.Spec, object{})
+	if !t.do(do.ActivateDirectorySync.Spec, nil).ok() {
 		t.updateOrganization("scim", object{"scim": "active"})
 	}
 }
@@ -89,17 +89,17 @@ func (t *turn) restartDirectorySync() {
 func (t *turn) changeRegion() {
 	t.operation = "changing the region"
 	t.trace = append(t.trace, "the operator changes the applications, roles and settings of "+t.region.ID)
-	admin := func(row api.Row, body any, ids ...string) object { return t.admin(t.region, row, body, ids...).json() }
-	application := admin(do.CreateApplication.Row, object{"name": "Wiki", "redirect_uris": []string{t.receiver.URL}}).id()
-	admin(do.UpdateApplication.Row, object{"attributes": listedAttributes}, application)
-	admin(do.RotateApplicationSecret.Row, nil, application)
-	admin(do.FinishApplicationRotation.Row, nil, application)
-	admin(do.DeleteApplication.Row, nil, application)
-	admin(do.CreateRole.Row, object{"id": "auditor", "name": "Auditor"})
-	admin(do.UpdateRole.Row, object{"name": "Reviewer"}, "auditor")
-	admin(do.DeleteRole.Row, nil, "auditor")
-	admin(do.PutSettings.Row, object{"event_days": pick(t, 1, 30)})
-	admin(do.CreateConsoleLink.Row, nil)
+	admin := func(row api.Spec, body any, ids ...string) object { return t.admin(t.region, row, body, ids...).json() }
+	application := admin(do.CreateApplication.Spec, object{"name": "Wiki", "redirect_uris": []string{t.receiver.URL}}).id()
+	admin(do.UpdateApplication.Spec, object{"attributes": listedAttributes}, application)
+	admin(do.RotateApplicationSecret.Spec, nil, application)
+	admin(do.FinishApplicationRotation.Spec, nil, application)
+	admin(do.DeleteApplication.Spec, nil, application)
+	admin(do.CreateRole.Spec, object{"id": "auditor", "name": "Auditor"})
+	admin(do.UpdateRole.Spec, object{"name": "Reviewer"}, "auditor")
+	admin(do.DeleteRole.Spec, nil, "auditor")
+	admin(do.PutSettings.Spec, object{"event_days": pick(t, 1, 30)})
+	admin(do.CreateConsoleLink.Spec, nil)
 	t.check(&action{operation: t.operation, actor: operator})
 }
 
@@ -112,57 +112,57 @@ var settingSteps = []stepKind{
 	{2, func(t *turn) {
 		t.updateOrganization("sign_in.require_sso", object{"sign_in": object{"require_sso": t.chance(70)}})
 	}},
-	{1, func(t *turn) { t.choosing("sign_in.require_sso").do(do.StopRequiringSSO.Row, nil) }},
+	{1, func(t *turn) { t.withChosen("sign_in.require_sso").do(do.StopRequiringSSO.Spec, nil) }},
 	{1, func(t *turn) { t.updateOrganization("suspended", object{"suspended": t.chance(40)}) }},
 	{1, func(t *turn) {
 		t.updateOrganization("name", object{"name": pick(t, "acme", "globex", "initech"), "delete_policy": pick(t, "delete", "deactivate")})
 	}},
-	{2, func(t *turn) { t.do(do.PutSchema.Row, schema(1+t.rng.IntN(3)), schemaURN) }},
+	{2, func(t *turn) { t.do(do.PutSchema.Spec, newSchema(1+t.rng.IntN(3)), schemaURN) }},
 	{1, func(t *turn) {
-		unused := schema(1)
+		unused := newSchema(1)
 		unused["id"] = "urn:example:unused"
-		if t.do(do.PutSchema.Row, unused, unused.id()).ok() && t.chance(70) {
-			t.do(do.DeleteSchema.Row, nil, unused.id())
+		if t.do(do.PutSchema.Spec, unused, unused.id()).ok() && t.chance(70) {
+			t.do(do.DeleteSchema.Spec, nil, unused.id())
 		}
 	}},
 	{1, func(t *turn) {
-		if t.do(do.UpdateBrand.Row, object{"name": pick(t, "Harbor", "Summit")}).ok() && t.chance(50) {
-			t.do(do.DeleteBrand.Row, nil)
+		if t.do(do.UpdateBrand.Spec, object{"name": pick(t, "Harbor", "Summit")}).ok() && t.chance(50) {
+			t.do(do.DeleteBrand.Spec, nil)
 		}
 	}},
 	{1, func(t *turn) {
 		domain := t.slug + "-new.example"
-		t.do(do.ClaimDomain.Row, object{"name": domain})
-		t.do(do.VerifyDomain.Row, nil, domain)
+		t.do(do.ClaimDomain.Spec, object{"name": domain})
+		t.do(do.VerifyDomain.Spec, nil, domain)
 		if t.chance(50) {
-			t.do(do.DeleteDomain.Row, nil, domain)
+			t.do(do.DeleteDomain.Spec, nil, domain)
 		}
 	}},
 	{2, func(t *turn) {
 		request := t.newConnection(t.freeDomain(), t.chance(50))
-		if created := t.do(do.CreateConnection.Row, request); created.ok() {
-			t.registerClient(created.json(), request.text("client_secret"))
-			t.rotate(created.json().id(), request.text("client_secret"))
+		if created := t.do(do.CreateConnection.Spec, request); created.ok() {
+			t.registerClient(created.json(), request.str("client_secret"))
+			t.rotate(created.json().id(), request.str("client_secret"))
 		}
 	}},
 	{2, func(t *turn) {
-		connection := t.any("connection")
-		t.do(do.ReplaceConnection.Row, object{
+		connection := t.pickResource("connection")
+		t.do(do.ReplaceConnection.Spec, object{
 			"issuer": connection["issuer"], "client_id": connection["client_id"], "auth_method": connection["auth_method"],
 			"domains": connection["domains"], "enabled": connection["enabled"], "just_in_time": t.chance(70),
 		}, connection.id())
 	}},
-	{2, func(t *turn) { t.do(do.DisableConnection.Row, nil, t.any("connection").id()) }},
+	{2, func(t *turn) { t.do(do.DisableConnection.Spec, nil, t.pickResource("connection").id()) }},
 	{2, func(t *turn) {
-		id := t.any("connection", has("enabled", false)).id()
-		t.choosing(id).do(do.EnableConnection.Row, nil, id)
+		id := t.pickResource("connection", has("enabled", false)).id()
+		t.withChosen(id).do(do.EnableConnection.Spec, nil, id)
 	}},
-	{1, func(t *turn) { t.do(do.DeleteConnection.Row, nil, t.any("connection").id()) }},
+	{1, func(t *turn) { t.do(do.DeleteConnection.Spec, nil, t.pickResource("connection").id()) }},
 	{2, (*turn).requestConnection},
 	{1, (*turn).restartDirectorySync},
 	{1, (*turn).changeRegion},
 	{1, func(t *turn) {
-		row := t.listed(address(do.ListSyncLog.Row, t.id)+"?outcome=failed", "sync_log")
-		t.preview(do.ReplaySyncRow.Row, nil, row.id())
+		row := t.pickFromList(operationPath(do.ListSyncLog.Spec, t.id)+"?outcome=failed", "sync_log")
+		t.preview(do.ReplaySyncRow.Spec, nil, row.id())
 	}},
 }

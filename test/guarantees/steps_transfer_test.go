@@ -10,7 +10,7 @@ import (
 func (t *turn) upload(archive response, to *region) object {
 	envelopes := t.require(archive).lines()
 	for _, part := range envelopes[:len(envelopes)-1] {
-		t.admin(to, do.AddArchivePart.Row, part)
+		t.admin(to, do.AddArchivePart.Spec, part)
 	}
 	return envelopes[len(envelopes)-1]
 }
@@ -18,30 +18,30 @@ func (t *turn) upload(archive response, to *region) object {
 // move moves the organization to the other region, or gives up on the way.
 func (t *turn) move() {
 	from, to := t.region, t.otherRegion(t.region)
-	t.require(t.as(operator).do(do.RequestMove.Row, t.admin(to, do.GetDestination.Row, nil).json()))
+	t.require(t.as(operator).do(do.RequestMove.Spec, t.admin(to, do.GetDestination.Spec, nil).json()))
 	consent := object{"region": to.ID}
-	if !t.subturn().do(do.ConsentToMove.Row, consent).ok() {
-		if owner := t.signedIn("owner"); owner == nil || !t.subturn().as(owner).do(do.ConsentToMove.Row, consent).ok() {
-			t.require(t.do(do.CancelMove.Row, nil))
+	if !t.subturn().do(do.ConsentToMove.Spec, consent).ok() {
+		if owner := t.signedInActor("owner"); owner == nil || !t.subturn().as(owner).do(do.ConsentToMove.Spec, consent).ok() {
+			t.require(t.do(do.CancelMove.Spec, nil))
 			return
 		}
 	}
-	t.require(t.do(do.FreezeMove.Row, nil))
+	t.require(t.do(do.FreezeMove.Spec, nil))
 	before := t.now
 	if t.chance(20) {
-		t.upload(t.admin(from, do.CreateArchive.Row, object{}, t.id), to)
-		t.admin(to, do.DeleteArchiveParts.Row, nil, t.id)
-		t.require(t.do(do.UnfreezeMove.Row, nil))
-		t.require(t.do(do.CancelMove.Row, nil))
+		t.upload(t.admin(from, do.CreateArchive.Spec, object{}, t.id), to)
+		t.admin(to, do.DeleteArchiveParts.Spec, nil, t.id)
+		t.require(t.do(do.UnfreezeMove.Spec, nil))
+		t.require(t.do(do.CancelMove.Spec, nil))
 		return
 	}
 	t.perform("move", "move to "+to.ID, nil, func() response {
-		index := t.upload(t.admin(from, do.CreateArchive.Row, object{}, t.id), to)
-		arrival := t.admin(to, do.ImportArchive.Row, object{"index": index}).json()
+		index := t.upload(t.admin(from, do.CreateArchive.Spec, object{}, t.id), to)
+		arrival := t.admin(to, do.ImportArchive.Spec, object{"index": index}).json()
 		t.region, t.backups = to, nil
-		return t.admin(from, do.FinishMove.Row, arrival["receipt"], t.id)
+		return t.admin(from, do.FinishMove.Spec, arrival["receipt"], t.id)
 	})
-	for _, c := range changes(before.facts, t.now.facts) {
+	for _, c := range diffFacts(before.facts, t.now.facts) {
 		if slices.Contains([]string{"user", "deleted user", "group", "team", "rules", "schema", "link"}, c.kind) {
 			t.fail(previews, "a move changed "+c.kind+" "+c.field, "%v", c)
 		}
@@ -53,24 +53,24 @@ func (t *turn) testCopy() {
 	to, before := t.otherRegion(t.region), t.now
 	victim := pick(t, t.now.where("user", isNot("source", "root"))...)
 	t.as(operator).perform("test copy", fmt.Sprintf("copy to %s, erase %s in the copy", to.ID, victim.id()), nil, func() response {
-		order := object{"copy_for": t.admin(to, do.GetDestination.Row, nil).json()}
-		index := t.upload(t.admin(t.region, do.CreateArchive.Row, order, t.id), to)
+		order := object{"copy_for": t.admin(to, do.GetDestination.Spec, nil).json()}
+		index := t.upload(t.admin(t.region, do.CreateArchive.Spec, order, t.id), to)
 		arrival := t.send(to, operator, http.MethodPost, do.ImportArchive.Path, object{"index": index})
 		if !arrival.ok() {
-			t.admin(to, do.DeleteArchiveParts.Row, nil, t.id)
+			t.admin(to, do.DeleteArchiveParts.Spec, nil, t.id)
 			return arrival
 		}
 		id := arrival.json().id()
 		t.checkState(to)
 		if victim != nil {
-			t.send(to, operator, http.MethodPost, address(do.ConvertUsers.Row, id), object{"ids": []string{victim.id()}, "to": "invited"})
-			if t.send(to, operator, http.MethodDelete, address(do.DeleteUser.Row, id, victim.id())+"?erase=true", nil).ok() {
+			t.send(to, operator, http.MethodPost, operationPath(do.ConvertUsers.Spec, id), object{"ids": []string{victim.id()}, "to": "invited"})
+			if t.send(to, operator, http.MethodDelete, operationPath(do.DeleteUser.Spec, id, victim.id())+"?erase=true", nil).ok() {
 				t.succeeded["erasure in a copy"]++
 			}
 		}
-		return t.admin(to, do.DeleteOrganization.Row, nil, id)
+		return t.admin(to, do.DeleteOrganization.Spec, nil, id)
 	})
-	if changed := changes(before.facts, t.now.facts); len(changed) > 0 {
+	if changed := diffFacts(before.facts, t.now.facts); len(changed) > 0 {
 		t.fail(isolation, "a test copy changed its original", "%v", changed)
 	}
 }
@@ -80,8 +80,8 @@ func (t *turn) importRow() object {
 	if len(t.imported) > 0 && t.chance(50) {
 		return pick(t, t.imported...)
 	}
-	p := t.person()
-	document := p.document(0)
+	p := t.pickPerson()
+	document := p.scimResource(0)
 	delete(document, schemaURN)
 	row := object{"reference_id": p.referenceID(), "resource": document, "roles": []string{pick(t, roles...)}}
 	if t.chance(25) {
@@ -95,8 +95,8 @@ func (t *turn) importPerson() {
 	part := func(dryRun bool) object {
 		return object{"dry_run": dryRun, "organization": object{"known_as": t.slug}, "people": []object{row}}
 	}
-	predicted := t.preview(do.ImportPart.Row, part(true))
-	actual := t.do(do.ImportPart.Row, part(false))
+	predicted := t.preview(do.ImportPart.Spec, part(true))
+	actual := t.do(do.ImportPart.Spec, part(false))
 	if !actual.ok() {
 		return
 	}
@@ -110,19 +110,19 @@ func (t *turn) importPerson() {
 	}
 }
 
-// importStranger imports somebody who claims a person's address without proof. That must not change an existing user, nor link to one.
-func (t *turn) importStranger() {
-	document, connection := t.person().document(0), pick(t, t.now.resources["connection"]...)
+// importUnverifiedEmail imports somebody who claims a person's address without proof. That must not change an existing user, nor link to one.
+func (t *turn) importUnverifiedEmail() {
+	document, connection := t.pickPerson().scimResource(0), pick(t, t.now.resources["connection"]...)
 	delete(document, schemaURN)
 	delete(document, "externalId")
 	t.unique++
 	row := object{"resource": document, "email_unverified": true, "roles": []string{"administrator"}, "accounts": []object{
-		{"issuer": t.provider.Issuer(), "client_id": connection.text("client_id"), "subject": fmt.Sprint("stranger-", t.unique)},
+		{"issuer": t.provider.Issuer(), "client_id": connection.str("client_id"), "subject": fmt.Sprint("stranger-", t.unique)},
 	}}
 	before := t.now
-	t.as(operator).do(do.ImportPart.Row, object{"organization": object{"known_as": t.slug}, "people": []object{row}})
-	for _, c := range changes(before.facts, t.now.facts) {
-		if before.find("user", c.id) != nil || c.kind == "link" && before.find("user", t.now.find("link", c.id).text("user")) != nil {
+	t.as(operator).do(do.ImportPart.Spec, object{"organization": object{"known_as": t.slug}, "people": []object{row}})
+	for _, c := range diffFacts(before.facts, t.now.facts) {
+		if before.find("user", c.id) != nil || c.kind == "link" && before.find("user", t.now.find("link", c.id).str("user")) != nil {
 			t.fail(owners, "an unverified address matched an existing user", "%v", c)
 		}
 	}
@@ -133,5 +133,5 @@ var transferSteps = []stepKind{
 	{3, (*turn).move},
 	{2, (*turn).testCopy},
 	{7, (*turn).importPerson},
-	{2, (*turn).importStranger},
+	{2, (*turn).importUnverifiedEmail},
 }

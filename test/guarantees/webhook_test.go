@@ -17,8 +17,8 @@ type delivery struct {
 	body   []byte
 }
 
-// signedWith verifies a signature as the Standard Webhooks specification describes it.
-func (d delivery) signedWith(secret string) bool {
+// isSignedWith verifies a signature as the Standard Webhooks specification describes it.
+func (d delivery) isSignedWith(secret string) bool {
 	key, isWebhookSecret := strings.CutPrefix(secret, "whsec_")
 	if !isWebhookSecret {
 		return false
@@ -41,13 +41,13 @@ func (w *world) takeDeliveries() []delivery {
 func (t *turn) checkWebhookSecrets() {
 	for _, hook := range t.now.resources["webhook"] {
 		t.takeDeliveries()
-		t.admin(t.region, do.TestWebhook.Row, nil, t.id, hook.id())
+		t.admin(t.region, do.TestWebhook.Spec, nil, t.id, hook.id())
 		received := t.takeDeliveries()
 		if len(received) == 0 {
 			t.fail(availability, "a test event did not arrive", "%s", hook.id())
 		}
 		for secret := range t.retired {
-			if received[len(received)-1].signedWith(secret) {
+			if received[len(received)-1].isSignedWith(secret) {
 				t.fail(revocations, "a replaced webhook secret is used again", "%s", hook.id())
 			}
 		}
@@ -84,8 +84,8 @@ func (t *turn) deliverWebhooks() {
 }
 
 func (w *world) hasUndeliveredEvents(o *organization) bool {
-	for _, hook := range w.admin(o.region, do.ListWebhooks.Row, nil, o.id).json().objects("webhooks") {
-		rest := w.send(o.region, operator, http.MethodGet, address(do.ListEvents.Row, o.id)+"?page_size=1&after="+hook.text("cursor"), nil)
+	for _, hook := range w.admin(o.region, do.ListWebhooks.Spec, nil, o.id).json().objects("webhooks") {
+		rest := w.send(o.region, operator, http.MethodGet, operationPath(do.ListEvents.Spec, o.id)+"?page_size=1&after="+hook.str("cursor"), nil)
 		if !hook.is("paused") && (!rest.ok() || len(rest.json().objects("events")) > 0) {
 			return true
 		}

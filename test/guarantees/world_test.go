@@ -139,7 +139,7 @@ func (w *world) advance(d time.Duration) {
 // sweep applies a command without an effect, because expired records are removed only when an entry is applied.
 func (w *world) sweep() {
 	for _, r := range w.regions {
-		r.ledger.Must("", &command.RaiseLevel{Level: w.level})
+		r.ledger.MustApply("", &command.RaiseLevel{Level: w.level})
 	}
 }
 
@@ -154,10 +154,10 @@ func (w *world) otherRegion(r *region) *region {
 func (w *world) populate() {
 	w.operation = "setup"
 	for _, r := range w.regions {
-		r.application = w.admin(r, do.CreateApplication.Row, object{
+		r.application = w.admin(r, do.CreateApplication.Spec, object{
 			"name": "Shop", "public": true, "redirect_uris": []string{w.receiver.URL + "/callback"}, "attributes": listedAttributes,
 		}).json().id()
-		w.admin(r, do.CreateRole.Row, object{"id": "billing", "name": "Billing"})
+		w.admin(r, do.CreateRole.Spec, object{"id": "billing", "name": "Billing"})
 		r.mirror.connect(w, r)
 	}
 	for _, slug := range []string{"acme", "globex"} {
@@ -172,36 +172,36 @@ func (w *world) newOrganization(slug string) *organization {
 	for i, name := range []string{"ann", "bob", "cat", "dan", "eve", "fay"} {
 		o.people = append(o.people, &person{organization: o, name: name, domain: o.domains()[i/5]})
 	}
-	o.id = w.admin(o.region, do.CreateOrganization.Row, object{
+	o.id = w.admin(o.region, do.CreateOrganization.Spec, object{
 		"slug": slug, "name": slug, "domains": o.domains(), "root": object{"email": "root@" + o.domains()[0]}, "scim": "active",
 		"phone": object{"may_change": true},
 	}).json().id()
-	admin := func(row api.Row, body any, ids ...string) object {
+	admin := func(row api.Spec, body any, ids ...string) object {
 		w.advance(time.Second) // Observations sort by the time of creation.
 		return w.admin(o.region, row, body, append([]string{o.id}, ids...)...).json()
 	}
 	for _, domain := range o.domains() {
 		request := w.newConnection(domain, false)
-		connection := admin(do.CreateConnection.Row, request)
-		w.registerClient(connection, request.text("client_secret"))
-		o.rotate(connection.id(), request.text("client_secret"))
+		connection := admin(do.CreateConnection.Spec, request)
+		w.registerClient(connection, request.str("client_secret"))
+		o.rotate(connection.id(), request.str("client_secret"))
 	}
-	admin(do.PutSchema.Row, schema(1), schemaURN)
-	admin(do.CreateTeam.Row, object{"name": "Support"})
-	hook := admin(do.CreateWebhook.Row, object{"name": "App", "url": w.receiver.URL, "attributes": listedAttributes})
-	o.rotate(hook.id(), hook.text("secret"))
-	token := admin(do.CreateScimToken.Row, object{"name": "IdP"})
-	idp := o.addCredential(&credential{kind: "token", id: token.id(), actor: actor{name: "IdP", token: token.text("token"), mayChangeOwners: true}})
+	admin(do.PutSchema.Spec, newSchema(1), schemaURN)
+	admin(do.CreateTeam.Spec, object{"name": "Support"})
+	hook := admin(do.CreateWebhook.Spec, object{"name": "App", "url": w.receiver.URL, "attributes": listedAttributes})
+	o.rotate(hook.id(), hook.str("secret"))
+	token := admin(do.CreateScimToken.Spec, object{"name": "IdP"})
+	idp := o.addCredential(&credential{kind: "token", id: token.id(), actor: actor{name: "IdP", token: token.str("token"), mayChangeOwners: true}})
 	var members []object
 	for i, role := range []string{"owner", "administrator", "member"} {
-		user := w.require(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Users"), o.people[i].document(0))).json()
+		user := w.require(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Users"), o.people[i].scimResource(0))).json()
 		members = append(members, object{"value": user.id()})
 		if role != "member" {
-			admin(do.GiveRole.Row, object{}, user.id(), role)
+			admin(do.GiveRole.Spec, object{}, user.id(), role)
 		}
 	}
-	w.require(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Groups"), group("Engineering", members[1:])))
-	admin(do.InviteUser.Row, object{"email": o.people[3].email(), "role": "administrator"})
+	w.require(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Groups"), newGroup("Engineering", members[1:])))
+	admin(do.InviteUser.Spec, object{"email": o.people[3].email(), "role": "administrator"})
 	o.now = w.observe(o)
 	return o
 }
@@ -209,8 +209,8 @@ func (w *world) newOrganization(slug string) *organization {
 // backUp takes a backup of a region.
 func (w *world) backUp(r *region) {
 	w.advance(time.Second) // A backup is named after its second.
-	progress := w.admin(r, do.CreateBackup.Row, nil).lines()
-	name := progress[len(progress)-1].object("backup").text("name")
+	progress := w.admin(r, do.CreateBackup.Spec, nil).lines()
+	name := progress[len(progress)-1].object("backup").str("name")
 	for _, o := range w.organizations {
 		if o.region == r && !o.deleted {
 			o.backups = append(o.backups, name)

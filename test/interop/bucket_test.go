@@ -27,10 +27,10 @@ import (
 
 // bucket is one of an S3 server, which keeps each object as a file.
 type bucket struct {
-	address string
-	client  *minio.Client // of the test, for setting up and looking
-	secret  string        // file
-	stop    func()
+	address    string
+	client     *minio.Client // of the test, for setting up and looking
+	secretFile string        // file
+	stop       func()
 }
 
 const accessKey, secretKey = "region-us", "a key of this run alone"
@@ -41,9 +41,9 @@ func startBucket(dir string) (*bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &bucket{address: addresses[0], secret: filepath.Join(dir, "backup-secret")}
+	b := &bucket{address: addresses[0], secretFile: filepath.Join(dir, "backup-secret")}
 	objects, versions := filepath.Join(dir, "s3"), filepath.Join(dir, "s3-versions")
-	if err := errors.Join(os.Mkdir(objects, 0o700), os.Mkdir(versions, 0o700), os.WriteFile(b.secret, []byte(secretKey), 0o600)); err != nil {
+	if err := errors.Join(os.Mkdir(objects, 0o700), os.Mkdir(versions, 0o700), os.WriteFile(b.secretFile, []byte(secretKey), 0o600)); err != nil {
 		return nil, err
 	}
 	server := exec.Command("versitygw", "--port", b.address, "posix", "--versioning-dir", versions, objects)
@@ -86,11 +86,11 @@ func (b *bucket) versions(t *testing.T) (versions []minio.ObjectInfo) {
 }
 
 func (b *bucket) configure(_ int, c *config.Config) {
-	c.Backup = config.Backup{To: "s3://backups/us", S3: config.S3{Endpoint: "http://" + b.address, AccessKey: accessKey, SecretKeyFile: b.secret}}
+	c.Backup = config.Backup{To: "s3://backups/us", S3: config.S3{Endpoint: "http://" + b.address, AccessKey: accessKey, SecretKeyFile: b.secretFile}}
 }
 
-// TestBackup_bucket: the region backs up to a bucket by itself, and what is there restores.
-func TestBackup_bucket(t *testing.T) {
+// TestBackup_writesToBucket: the region backs up to a bucket by itself, and what is there restores.
+func TestBackup_writesToBucket(t *testing.T) {
 	objects := filepath.Join(us.Dir, "s3", "backups", "us", "us-*.backup")
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		found, err := filepath.Glob(objects)
@@ -110,7 +110,7 @@ func TestBackup_bucket(t *testing.T) {
 }
 
 // All disks are lost, and the region comes back from a bucket with Object Lock by the commands of the manual.
-func TestBackup_disasterWithObjectLock(t *testing.T) {
+func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 	b, err := startBucket(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -121,7 +121,7 @@ func TestBackup_disasterWithObjectLock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ada := provision(t, acme.At(r.Nodes[1]), "ada", "ada@acme.example")
+	ada := provision(t, acme.ProvisioningAPI(r.Nodes[1]), "ada", "ada@acme.example")
 	out, err := exec.CommandContext(t.Context(), r.Binary, "backup", "probe", "--config", r.Nodes[0].Config()).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "lifecycle rule") {
 		t.Errorf("the probe does not warn about old versions: %v: %s", err, out)
@@ -140,11 +140,11 @@ func TestBackup_disasterWithObjectLock(t *testing.T) {
 	if err := r.LoseAllDisks(); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.RestoreByManual(t.Context(), "../../docs/backup.md"); err != nil {
+	if err := r.RestoreAsDocumented(t.Context(), "../../docs/backup.md"); err != nil {
 		t.Fatal(err)
 	}
 	for _, node := range r.Nodes {
-		if err := acme.At(node).Do(t.Context(), http.MethodGet, "/Users/"+ada, nil, nil); err != nil {
+		if err := acme.ProvisioningAPI(node).Do(t.Context(), http.MethodGet, "/Users/"+ada, nil, nil); err != nil {
 			t.Errorf("%s: %v", node.Name, err)
 		}
 	}
@@ -157,16 +157,16 @@ func TestBackup_disasterWithObjectLock(t *testing.T) {
 }
 
 // A backup above 16 MiB is uploaded in several parts, and the server verifies the checksum of each.
-func TestBackup_severalPartsWithObjectLock(t *testing.T) {
+func TestBackup_uploadsMultipartWithObjectLock(t *testing.T) {
 	b, err := startBucket(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer b.stop()
 	var parts, checksums atomic.Int64
-	place, err := backup.NewBucket(backup.BucketConfig{
+	location, err := backup.NewBucket(backup.BucketConfig{
 		Endpoint: "http://" + b.address, Name: "backups", AccessKey: accessKey, SecretKey: secretKey,
-		Transport: observed(func(r *http.Request) {
+		Transport: observingTransport(func(r *http.Request) {
 			if r.Method == http.MethodPut {
 				parts.Add(1)
 				checksums.Add(int64(len(r.Header.Values("Content-Md5"))))
@@ -177,7 +177,7 @@ func TestBackup_severalPartsWithObjectLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	content := bytes.Repeat([]byte("0123456789abcdefg"), 1<<20)
-	file, err := place.Create(t.Context(), "large")
+	file, err := location.Create(t.Context(), "large")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -185,7 +185,7 @@ func TestBackup_severalPartsWithObjectLock(t *testing.T) {
 	if err := errors.Join(err, file.Close()); err != nil || parts.Load() != 2 || checksums.Load() != 2 {
 		t.Fatalf("%d parts with %d checksums: %v", parts.Load(), checksums.Load(), err)
 	}
-	stored, err := place.Open(t.Context(), "large")
+	stored, err := location.Open(t.Context(), "large")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -195,10 +195,10 @@ func TestBackup_severalPartsWithObjectLock(t *testing.T) {
 	}
 }
 
-// observed is a transport that shows each request to a function.
-type observed func(*http.Request)
+// observingTransport is a transport that shows each request to a function.
+type observingTransport func(*http.Request)
 
-func (o observed) RoundTrip(r *http.Request) (*http.Response, error) {
+func (o observingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	o(r)
 	return http.DefaultTransport.RoundTrip(r)
 }

@@ -11,9 +11,9 @@ import (
 	"domicile/test/example"
 )
 
-// TestRecipes_link: link.sql gives a person one row however many requests come at once, and fails as its page in the manual says.
-func TestRecipes_link(t *testing.T) {
-	database := example.Database(t)
+// TestRecipes_linkEachUserToOneRow: link.sql gives a person one row however many requests come at once, and fails as its page in the manual says.
+func TestRecipes_linkEachUserToOneRow(t *testing.T) {
+	database := example.StartDatabase(t)
 	userOf := func(issuer, subject, customer, email string) string {
 		db, err := pgx.Connect(t.Context(), database)
 		if err != nil {

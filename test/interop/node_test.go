@@ -14,11 +14,11 @@ import (
 type program struct {
 	in    io.WriteCloser
 	lines *bufio.Scanner
-	end   func()
+	stop  func()
 }
 
-// start runs a program with one JSON argument.
-func start(t *testing.T, file string, argument any) *program {
+// startProgram runs a program with one JSON argument.
+func startProgram(t *testing.T, file string, argument any) *program {
 	t.Helper()
 	raw, err := json.Marshal(argument)
 	if err != nil {
@@ -37,17 +37,17 @@ func start(t *testing.T, file string, argument any) *program {
 	if err := command.Start(); err != nil {
 		t.Fatalf("start %s (make interop installs what it needs): %v", file, err)
 	}
-	p := &program{in: in, lines: bufio.NewScanner(out), end: func() {
+	p := &program{in: in, lines: bufio.NewScanner(out), stop: func() {
 		_ = command.Process.Kill()
 		_ = command.Wait()
 	}}
 	p.lines.Buffer(nil, 1<<20)
-	t.Cleanup(p.end)
+	t.Cleanup(p.stop)
 	return p
 }
 
-// line reads the next line that the program prints.
-func (p *program) line(t *testing.T) string {
+// readLine reads the next line that the program prints.
+func (p *program) readLine(t *testing.T) string {
 	t.Helper()
 	if !p.lines.Scan() {
 		t.Fatalf("the program ended: %v", p.lines.Err())

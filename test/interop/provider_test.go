@@ -13,39 +13,39 @@ import (
 
 const secret = "an-interop-secret-of-forty-characters-00"
 
-// certified runs the certified provider with one client, whose callback is known only once the connection exists.
-type certified struct {
-	port   int
-	issuer string
-	client map[string]any
-	thin   bool
-	run    *program
+// certifiedProvider runs the certified provider with one client, whose callback is known only once the connection exists.
+type certifiedProvider struct {
+	port         int
+	issuer       string
+	client       map[string]any
+	userinfoOnly bool
+	process      *program
 }
 
-func newCertified(t *testing.T, client map[string]any, thin bool) *certified {
+func newCertifiedProvider(t *testing.T, client map[string]any, userinfoOnly bool) *certifiedProvider {
 	port := freePort(t)
-	c := &certified{port: port, issuer: fmt.Sprintf("http://127.0.0.1:%d", port), client: client, thin: thin}
+	c := &certifiedProvider{port: port, issuer: fmt.Sprintf("http://127.0.0.1:%d", port), client: client, userinfoOnly: userinfoOnly}
 	c.restart(t)
 	return c
 }
 
-func (c *certified) restart(t *testing.T) {
+func (c *certifiedProvider) restart(t *testing.T) {
 	t.Helper()
-	if c.run != nil {
-		c.run.end()
+	if c.process != nil {
+		c.process.stop()
 	}
-	c.run = start(t, "provider.mjs", map[string]any{"port": c.port, "clients": []any{c.client}, "thin": c.thin})
-	if line := c.run.line(t); line != "ready" {
+	c.process = startProgram(t, "provider.mjs", map[string]any{"port": c.port, "clients": []any{c.client}, "thin": c.userinfoOnly})
+	if line := c.process.readLine(t); line != "ready" {
 		t.Fatalf("the provider says %q", line)
 	}
 }
 
 // Every way to authenticate at the token endpoint, every signing algorithm, claims in the token or at userinfo only, both
 // ways to answer.
-func TestCertifiedProvider(t *testing.T) {
+func TestCertifiedProvider_signsInAndOut(t *testing.T) {
 	tests := []struct {
 		name, auth, algorithm, mode string
-		thin                        bool
+		userinfoOnly                bool
 	}{
 		{"basic RS256 query, claims at userinfo", "client_secret_basic", "RS256", "query", true},
 		{"post ES256 query", "client_secret_post", "ES256", "query", false},
@@ -66,32 +66,32 @@ func TestCertifiedProvider(t *testing.T) {
 			} else {
 				client["client_secret"], fields["client_secret"] = secret, secret
 			}
-			provider := newCertified(t, client, test.thin)
+			provider := newCertifiedProvider(t, client, test.userinfoOnly)
 			fields["issuer"] = provider.issuer
 			tenant := newTenant(t, fmt.Sprint("certified-", n), "ada")
-			made := tenant.connect(t, fields)
-			client["redirect_uris"] = []string{made.RedirectURI}
+			conn := tenant.connect(t, fields)
+			client["redirect_uris"] = []string{conn.RedirectURI}
 			client["post_logout_redirect_uris"] = []string{us.Nodes[0].URL + "/logout/done"}
-			client["backchannel_logout_uri"] = us.Nodes[1].URL + "/backchannel-logout/" + made.ID
+			client["backchannel_logout_uri"] = us.Nodes[1].URL + "/backchannel-logout/" + conn.ID
 			client["backchannel_logout_session_required"] = true
 			provider.restart(t)
 
-			ada := newVisitor("ada")
-			if end := ada.walk(t, us.Nodes[0].URL+"/login"); end.status != http.StatusOK {
+			ada := newBrowserUser("ada")
+			if end := ada.browse(t, us.Nodes[0].URL+"/login"); end.status != http.StatusOK {
 				t.Fatalf("the sign-in ended with %d at %s:\n%s", end.status, end.url, end.body)
 			}
-			eventually(t, "ada is signed in", func(n *region.Node) bool { return signedIn(t, ada, n) == "ada" })
+			eventually(t, "ada is signed in", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "ada" })
 
 			// Signed out at the provider: the back channel ends the session on every node.
-			ada.eager = true
-			end := ada.walk(t, provider.issuer+"/session/end?"+url.Values{"client_id": {"domicile"}}.Encode())
+			ada.submitAll = true
+			end := ada.browse(t, provider.issuer+"/session/end?"+url.Values{"client_id": {"domicile"}}.Encode())
 			if end.status >= 400 {
 				t.Fatalf("signing out at the provider: %d\n%s", end.status, end.body)
 			}
-			eventually(t, "ada is signed out", func(n *region.Node) bool { return signedIn(t, ada, n) == "" })
+			eventually(t, "ada is signed out", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "" })
 
-			outsider := newVisitor("mallory")
-			if end := outsider.walk(t, us.Nodes[0].URL+"/login"); end.status != http.StatusForbidden {
+			outsider := newBrowserUser("mallory")
+			if end := outsider.browse(t, us.Nodes[0].URL+"/login"); end.status != http.StatusForbidden {
 				t.Errorf("somebody who was never provisioned ended with %d at %s", end.status, end.url)
 			}
 		})
@@ -100,70 +100,70 @@ func TestCertifiedProvider(t *testing.T) {
 
 // Signing out here goes on to the provider (RP-Initiated Logout), which then knows nobody any more and sends the browser
 // back.
-func TestCertifiedProvider_logoutBegunHere(t *testing.T) {
+func TestCertifiedProvider_supportsRPInitiatedLogout(t *testing.T) {
 	client := map[string]any{"client_id": "domicile", "client_secret": secret, "redirect_uris": []string{"http://127.0.0.1/none"}}
-	provider := newCertified(t, client, false)
+	provider := newCertifiedProvider(t, client, false)
 	tenant := newTenant(t, "certified-logout", "ada")
-	made := tenant.connect(t, map[string]any{"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret})
-	client["redirect_uris"] = []string{made.RedirectURI}
+	conn := tenant.connect(t, map[string]any{"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret})
+	client["redirect_uris"] = []string{conn.RedirectURI}
 	client["post_logout_redirect_uris"] = []string{us.Nodes[0].URL + "/logout/done"}
 	provider.restart(t)
 
-	ada := newVisitor("ada")
-	if end := ada.walk(t, us.Nodes[0].URL+"/login"); end.status != http.StatusOK {
+	ada := newBrowserUser("ada")
+	if end := ada.browse(t, us.Nodes[0].URL+"/login"); end.status != http.StatusOK {
 		t.Fatalf("the sign-in ended with %d at %s:\n%s", end.status, end.url, end.body)
 	}
-	ada.eager = true
-	end := ada.walk(t, us.Nodes[0].URL+"/logout")
+	ada.submitAll = true
+	end := ada.browse(t, us.Nodes[0].URL+"/logout")
 	if end.status != http.StatusOK || end.url.Path != "/logout/done" || !strings.HasPrefix(end.url.String(), us.Nodes[0].URL) {
 		t.Fatalf("signing out ended with %d at %s:\n%s", end.status, end.url, end.body)
 	}
-	eventually(t, "ada is signed out", func(n *region.Node) bool { return signedIn(t, ada, n) == "" })
+	eventually(t, "ada is signed out", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "" })
 }
 
 // What an application demands goes on to the provider, which authenticates the person again, and so does its logout, which comes
 // back to the application.
-func TestCertifiedProvider_application(t *testing.T) {
+func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
 	client := map[string]any{
 		"client_id": "domicile", "client_secret": secret, "redirect_uris": []string{"http://127.0.0.1/none"}, "require_auth_time": true,
 	}
-	provider := newCertified(t, client, false)
+	provider := newCertifiedProvider(t, client, false)
 	tenant := newTenant(t, "certified-application", "ada")
-	made := tenant.connect(t, map[string]any{"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret})
-	client["redirect_uris"] = []string{made.RedirectURI}
+	conn := tenant.connect(t, map[string]any{"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret})
+	client["redirect_uris"] = []string{conn.RedirectURI}
 	client["post_logout_redirect_uris"] = []string{us.Nodes[0].URL + "/logout/done"}
 	provider.restart(t)
 
-	ada, shop := newVisitor("ada"), newApplication(t, "shop")
+	ada, shop := newBrowserUser("ada"), newApplication(t, "shop")
 	first := authTime(t, shop.signIn(t, ada, nil))
 	for time.Now().Unix() <= first { // the claim has seconds
 		time.Sleep(20 * time.Millisecond)
 	}
-	if again := authTime(t, shop.signIn(t, ada, nil)); again != first {
-		t.Errorf("nobody was asked, but the person authenticated at %d, then at %d", first, again)
+	if second := authTime(t, shop.signIn(t, ada, nil)); second != first {
+		t.Errorf("nobody was asked, but the person authenticated at %d, then at %d", first, second)
 	}
 	got := shop.signIn(t, ada, map[string]string{"prompt": "login"})
-	if again := authTime(t, got); again <= first {
-		t.Errorf("the person authenticated at %d, and with prompt=login at %d", first, again)
+	if third := authTime(t, got); third <= first {
+		t.Errorf("the person authenticated at %d, and with prompt=login at %d", first, third)
 	}
 
-	ada.stop, ada.eager = byeURI, true
-	if end := ada.walk(t, got.Logout); end.url.String() != byeURI+"?state=bye" {
+	ada.stopAt, ada.submitAll = postLogoutURI, true
+	if end := ada.browse(t, got.Logout); end.url.String() != postLogoutURI+"?state=bye" {
 		t.Fatalf("signing out ended with %d at %s:\n%s", end.status, end.url, end.body)
 	}
-	eventually(t, "ada is signed out", func(n *region.Node) bool { return signedIn(t, ada, n) == "" })
-	ada.stop = provider.issuer + "/interaction/"
-	if end := ada.walk(t, us.Nodes[0].URL+"/login"); !strings.HasPrefix(end.url.String(), ada.stop) {
+	eventually(t, "ada is signed out", func(n *region.Node) bool { return sessionLogin(t, ada, n) == "" })
+	ada.stopAt = provider.issuer + "/interaction/"
+	if end := ada.browse(t, us.Nodes[0].URL+"/login"); !strings.HasPrefix(end.url.String(), ada.stopAt) {
 		t.Errorf("the provider asks nothing: %d at %s", end.status, end.url)
 	}
 }
 
 // authTime is when a person authenticated, in Unix seconds.
-func authTime(t *testing.T, got told) int64 {
+func authTime(t *testing.T, got signInResult) int64 {
 	t.Helper()
-	at, ok := got.Claims["auth_time"].(float64)
+	seconds, ok := got.Claims["auth_time"].(float64)
 	if !ok {
 		t.Fatalf("claims %v", got.Claims)
 	}
-	return int64(at)
+	return int64(seconds)
 }

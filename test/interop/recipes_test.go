@@ -44,62 +44,62 @@ func (r recipe) sql(t *testing.T, statement string) []int64 {
 // TestRecipes runs the applications of docs/recipes against `domicile dev`. In their tables Acme is customer 1. Ada has row 1, Alan row 2
 // with an old address, and row 3 has an address that is in none of Acme's domains.
 func TestRecipes(t *testing.T) {
-	l := newLaptop(t)
-	l.command(t, "org", "update", "acme", "--reference-id", "1")
-	acme := "/organizations/" + l.Regions[0].Organizations[0].ID
+	d := newDevInstance(t)
+	d.runCLI(t, "org", "update", "acme", "--reference-id", "1")
+	acme := "/organizations/" + d.Regions[0].Organizations[0].ID
 	var recipes []recipe
 	for _, a := range []example.Application{
 		{Name: "nextjs", Callback: "/api/auth/callback/domicile", Command: []string{"npm", "start"}},
 		{Name: "flask", Callback: "/callback", Command: []string{"python3", "app.py"}},
 		{Name: "express", Callback: "/callback", Command: []string{"npm", "start"}},
-		example.Go(t),
+		example.BuildGo(t),
 	} {
-		server := example.Server(t, "INSERT INTO users VALUES (3, 1, 'bob@elsewhere.example', 'Bob')")
+		server := example.StartServer(t, "INSERT INTO users VALUES (3, 1, 'bob@elsewhere.example', 'Bob')")
 		database := server.URL("postgres", "postgres")
-		recipes = append(recipes, recipe{a.Name, a.Start(t, l.operator(0), database), a.Start(t, l.operator(1), database), server})
+		recipes = append(recipes, recipe{a.Name, a.Start(t, d.operator(0), database), a.Start(t, d.operator(1), database), server})
 	}
 	each := func(what string, test func(*testing.T, recipe)) {
 		for _, r := range recipes {
 			t.Run(what+"/"+r.name, func(t *testing.T) { test(t, r) })
 		}
 	}
-	// everywhere returns a browser that is signed in to all of them.
-	everywhere := func(t *testing.T, login, row string) *visitor {
-		v := l.visitor(login)
+	// signInToAll returns a browser that is signed in to all of them.
+	signInToAll := func(t *testing.T, login, row string) *browserUser {
+		u := d.newUser(login)
 		for _, r := range recipes {
-			v.press(t, r.us, "Sign in").shows(t, row)
+			u.openAndClick(t, r.us, "Sign in").wantText(t, row)
 		}
-		return v
+		return u
 	}
 
 	// The rows are not linked yet, which is when they could be taken.
-	impostors(t, l)
+	createImpostors(t, d)
 	each("the other region takes no row", func(t *testing.T, r recipe) {
-		l.visitor("ada").press(t, r.eu, "Sign in").shows(t, "User 100: ada@acme.example", "Organization: Impostors")
-		l.visitor("eve").press(t, r.eu, "Sign in").shows(t, "User 101: eve@acme.example", "Organization: Impostors")
+		d.newUser("ada").openAndClick(t, r.eu, "Sign in").wantText(t, "User 100: ada@acme.example", "Organization: Impostors")
+		d.newUser("eve").openAndClick(t, r.eu, "Sign in").wantText(t, "User 101: eve@acme.example", "Organization: Impostors")
 	})
-	provision(t, l.scim(), "mallory", "bob@elsewhere.example")
+	provision(t, d.scim(), "mallory", "bob@elsewhere.example")
 	each("an address that is not verified takes no row", func(t *testing.T, r recipe) {
-		l.visitor("mallory").press(t, r.us, "Sign in").shows(t, "User 102: bob@elsewhere.example", "Organization: Acme")
+		d.newUser("mallory").openAndClick(t, r.us, "Sign in").wantText(t, "User 102: bob@elsewhere.example", "Organization: Acme")
 	})
 
-	ada, alan := l.visitor("ada"), l.visitor("alan")
+	ada, alan := d.newUser("ada"), d.newUser("alan")
 	each("another address and no reference id give a new row", func(t *testing.T, r recipe) {
-		alan.press(t, r.us, "Sign in").shows(t, "User 103: alan@acme.example")
+		alan.openAndClick(t, r.us, "Sign in").wantText(t, "User 103: alan@acme.example")
 	})
 	each("linked by address and organization, whatever columns are required", func(t *testing.T, r recipe) {
 		r.sql(t, "ALTER TABLE users ADD password_hash text NOT NULL DEFAULT ''")
 		r.sql(t, "ALTER TABLE users ALTER password_hash DROP DEFAULT")
-		ada.press(t, r.us, "Sign in").shows(t, "User 1: ada@acme.example", "Organization: Acme", "Roles: owner", "Engineering: member", "IT: member")
+		ada.openAndClick(t, r.us, "Sign in").wantText(t, "User 1: ada@acme.example", "Organization: Acme", "Roles: owner", "Engineering: member", "IT: member")
 	})
-	refer(t, l.operator(0), acme, l.person(t, "alan"), "2")
+	setReferenceID(t, d.operator(0), acme, d.userID(t, "alan"), "2")
 	each("a reference id moves the link", func(t *testing.T, r recipe) {
-		alan.walk(t, r.us).shows(t, "User 2: alan@acme.example", "Roles: member", "Payments: member")
+		alan.browse(t, r.us).wantText(t, "User 2: alan@acme.example", "Roles: member", "Payments: member")
 	})
 	t.Run("the mirror's join on sub finds all who signed in", func(t *testing.T) {
 		r, file := recipes[0], filepath.Join(t.TempDir(), "postgres-url")
 		check(t, os.WriteFile(file, []byte(r.database.URL("postgres", "postgres")), 0o600))
-		l.command(t, "mirror", "--once", "--to-file", file)
+		d.runCLI(t, "mirror", "--once", "--to-file", file)
 		manual, err := os.ReadFile("../../docs/mirror.md")
 		check(t, err)
 		blocks := regexp.MustCompile("(?s)```sql\n(.*?);\n```").FindAllStringSubmatch(string(manual), 2)
@@ -110,129 +110,129 @@ func TestRecipes(t *testing.T) {
 	})
 
 	each("going back without signing in", func(t *testing.T, r recipe) {
-		v := l.visitor("ada")
-		v.fields = nil
-		end := v.pressOn(t, v.press(t, r.us, "Sign in"), "Back to the application")
-		end.isSignedOut(t)
-		end.shows(t, "Sign-in did not succeed.")
+		u := d.newUser("ada")
+		u.fields = nil
+		end := u.click(t, u.openAndClick(t, r.us, "Sign in"), "Back to the application")
+		end.wantSignedOut(t)
+		end.wantText(t, "Sign-in did not succeed.")
 	})
 	each("a restart of the database", func(t *testing.T, r recipe) {
-		ada.walk(t, r.us).shows(t, "User 1:") // leaves an idle connection
+		ada.browse(t, r.us).wantText(t, "User 1:") // leaves an idle connection
 		check(t, r.database.Kill())
 		check(t, r.database.Start(t.Context()))
-		for until := time.Now().Add(5 * time.Second); ada.walk(t, r.us).status != http.StatusOK && time.Now().Before(until); {
+		for until := time.Now().Add(5 * time.Second); ada.browse(t, r.us).status != http.StatusOK && time.Now().Before(until); {
 			time.Sleep(100 * time.Millisecond) // a pool may hand out a broken connection once
 		}
-		ada.walk(t, r.us).shows(t, "User 1:")
+		ada.browse(t, r.us).wantText(t, "User 1:")
 	})
 
-	check(t, l.operator(0).Do(t.Context(), http.MethodPost, "/roles", map[string]any{"id": "auditor", "name": "Auditor"}, nil))
-	check(t, l.operator(0).Do(t.Context(), http.MethodPut, acme+"/users/"+l.person(t, "alan")+"/roles/auditor", map[string]any{}, nil))
-	replace(t, l, "alan", "emails", []map[string]any{{"value": "turing@acme.example", "primary": true}})
-	refer(t, l.operator(0), acme, l.person(t, "alan"), "100") // a row of another customer
+	check(t, d.operator(0).Do(t.Context(), http.MethodPost, "/roles", map[string]any{"id": "auditor", "name": "Auditor"}, nil))
+	check(t, d.operator(0).Do(t.Context(), http.MethodPut, acme+"/users/"+d.userID(t, "alan")+"/roles/auditor", map[string]any{}, nil))
+	replaceAttribute(t, d, "alan", "emails", []map[string]any{{"value": "turing@acme.example", "primary": true}})
+	setReferenceID(t, d.operator(0), acme, d.userID(t, "alan"), "100") // a row of another customer
 	each("the next page has a new role, and the same row", func(t *testing.T, r recipe) {
-		alan.walk(t, r.us).shows(t, "User 2: turing@acme.example", "Roles: member, auditor")
+		alan.browse(t, r.us).wantText(t, "User 2: turing@acme.example", "Roles: member, auditor")
 	})
 
-	replace(t, l, "alan", "active", false)
+	replaceAttribute(t, d, "alan", "active", false)
 	each("the next page after a deactivation", func(t *testing.T, r recipe) {
-		alan.walk(t, r.us).isSignedOut(t)
-		ada.walk(t, r.us).shows(t, "User 1:")
+		alan.browse(t, r.us).wantSignedOut(t)
+		ada.browse(t, r.us).wantText(t, "User 1:")
 	})
 
 	each("signing out is everywhere", func(t *testing.T, r recipe) {
-		v := everywhere(t, "ada", "User 1:")
-		end := v.press(t, r.us, "Sign out")
-		if end.isSignedOut(t); end.url.String() != r.us+"/" {
+		u := signInToAll(t, "ada", "User 1:")
+		end := u.openAndClick(t, r.us, "Sign out")
+		if end.wantSignedOut(t); end.url.String() != r.us+"/" {
 			t.Errorf("the browser ends at %s", end.url)
 		}
 		for _, other := range recipes {
-			v.walk(t, other.us).isSignedOut(t)
+			u.browse(t, other.us).wantSignedOut(t)
 		}
 	})
 
 	each("signing out without a session", func(t *testing.T, r recipe) {
-		v := l.visitor("ada")
-		stale := v.press(t, r.us, "Sign in")
-		v.pressOn(t, stale, "Sign out").isSignedOut(t)
-		v.pressOn(t, stale, "Sign out").isSignedOut(t)
+		u := d.newUser("ada")
+		stale := u.openAndClick(t, r.us, "Sign in")
+		u.click(t, stale, "Sign out").wantSignedOut(t)
+		u.click(t, stale, "Sign out").wantSignedOut(t)
 	})
 
 	t.Run("TypeScript signs somebody out", func(t *testing.T) {
-		browsers := []*visitor{everywhere(t, "mallory", "User 102:"), everywhere(t, "mallory", "User 102:")}
-		var made struct{ Key string }
+		browsers := []*browserUser{signInToAll(t, "mallory", "User 102:"), signInToAll(t, "mallory", "User 102:")}
+		var created struct{ Key string }
 		rights := []string{"organizations:read", "sessions:write"}
-		check(t, l.operator(0).Do(t.Context(), http.MethodPost, "/keys", map[string]any{"name": "support", "rights": rights}, &made))
-		env := []string{"REGION_URL=" + l.Regions[0].URL, "API_KEY=" + made.Key}
-		npm(t, "typescript", env, "run", "build")
-		npm(t, "typescript", env, "start", "1", l.person(t, "mallory"))
+		check(t, d.operator(0).Do(t.Context(), http.MethodPost, "/keys", map[string]any{"name": "support", "rights": rights}, &created))
+		env := []string{"REGION_URL=" + d.Regions[0].URL, "API_KEY=" + created.Key}
+		runNPM(t, "typescript", env, "run", "build")
+		runNPM(t, "typescript", env, "start", "1", d.userID(t, "mallory"))
 		for _, r := range recipes {
-			browsers[0].walk(t, r.us).isSignedOut(t)
-			browsers[1].walk(t, r.us).isSignedOut(t)
-			ada.walk(t, r.us).shows(t, "User 1:")
+			browsers[0].browse(t, r.us).wantSignedOut(t)
+			browsers[1].browse(t, r.us).wantSignedOut(t)
+			ada.browse(t, r.us).wantText(t, "User 1:")
 		}
 	})
 
-	check(t, l.scim().Do(t.Context(), http.MethodDelete, "/Users/"+l.person(t, "alan"), nil, nil))
-	refer(t, l.operator(0), acme, provision(t, l.scim(), "alan", "alan@acme.example"), "2")
+	check(t, d.scim().Do(t.Context(), http.MethodDelete, "/Users/"+d.userID(t, "alan"), nil, nil))
+	setReferenceID(t, d.operator(0), acme, provision(t, d.scim(), "alan", "alan@acme.example"), "2")
 	each("deleted and created again, with the reference id", func(t *testing.T, r recipe) {
-		l.visitor("alan").press(t, r.us, "Sign in").shows(t, "User 2: alan@acme.example")
+		d.newUser("alan").openAndClick(t, r.us, "Sign in").wantText(t, "User 2: alan@acme.example")
 	})
 
-	l.stop()
+	d.stop()
 	each("nobody gets in while the region is away", func(t *testing.T, r recipe) {
-		if text := ada.walk(t, r.us).text(); strings.Contains(text, "User 1:") {
+		if text := ada.browse(t, r.us).text(); strings.Contains(text, "User 1:") {
 			t.Error(text)
 		}
 	})
-	l.start(t)
-	each("sessions go on afterwards", func(t *testing.T, r recipe) { ada.walk(t, r.us).shows(t, "User 1:") })
+	d.start(t)
+	each("sessions go on afterwards", func(t *testing.T, r recipe) { ada.browse(t, r.us).wantText(t, "User 1:") })
 }
 
-// impostors makes an organization in eu that is another customer and has Acme's domain. One of its people has Ada's address, verified,
+// createImpostors makes an organization in eu that is another customer and has Acme's domain. One of its people has Ada's address, verified,
 // and one has the reference id of Alan's row.
-func impostors(t *testing.T, l *laptop) {
+func createImpostors(t *testing.T, d *devInstance) {
 	t.Helper()
 	var users []oidctest.User
 	for _, login := range []string{"ada", "eve"} {
-		users = append(users, oidctest.User{Subject: login, Email: login + "@acme.example", EmailVerified: true, Password: l.IdP.Users[0].Password})
+		users = append(users, oidctest.User{Subject: login, Email: login + "@acme.example", EmailVerified: true, Password: d.IdP.Users[0].Password})
 	}
 	idp, err := oidctest.New(oidctest.Config{Users: users, Clients: []oidctest.Client{{ID: "impostors", Secret: secret}}})
 	check(t, err)
 	t.Cleanup(idp.Close)
-	eu := l.operator(1)
-	var made struct{ ID, Token string }
+	eu := d.operator(1)
+	var created struct{ ID, Token string }
 	check(t, eu.Do(t.Context(), http.MethodPost, "/organizations", map[string]any{
 		"slug": "impostors", "name": "Impostors", "domains": []string{"acme.example"}, "reference_id": "2",
-	}, &made))
-	path, scim := "/organizations/"+made.ID, region.API{Client: eu.Client, Base: l.Regions[1].URL + "/scim/v2/" + made.ID}
-	check(t, eu.Do(t.Context(), http.MethodPost, path+"/scim-tokens", map[string]any{"name": "test"}, &made))
-	scim.Token = made.Token
+	}, &created))
+	path, scim := "/organizations/"+created.ID, region.API{Client: eu.Client, Base: d.Regions[1].URL + "/scim/v2/" + created.ID}
+	check(t, eu.Do(t.Context(), http.MethodPost, path+"/scim-tokens", map[string]any{"name": "test"}, &created))
+	scim.Token = created.Token
 	check(t, eu.Do(t.Context(), http.MethodPost, path+"/connections", map[string]any{
 		"issuer": idp.Issuer(), "client_id": "impostors", "client_secret": secret,
 	}, nil))
 	provision(t, scim, "ada", "ada@acme.example")
-	refer(t, eu, path, provision(t, scim, "eve", "eve@acme.example"), "2")
+	setReferenceID(t, eu, path, provision(t, scim, "eve", "eve@acme.example"), "2")
 }
 
-// refer gives a person a reference id.
-func refer(t *testing.T, operator region.API, organization, person, id string) {
+// setReferenceID gives a person a reference id.
+func setReferenceID(t *testing.T, operator region.API, organization, userID, id string) {
 	t.Helper()
-	users := []map[string]any{{"id": person, "reference_id": id}}
+	users := []map[string]any{{"id": userID, "reference_id": id}}
 	check(t, operator.Do(t.Context(), http.MethodPut, organization+"/reference-ids", map[string]any{"users": users}, nil))
 }
 
-// replace changes an attribute of one of Acme's people, as the identity provider does.
-func replace(t *testing.T, l *laptop, login, attribute string, value any) {
+// replaceAttribute changes an attribute of one of Acme's people, as the identity provider does.
+func replaceAttribute(t *testing.T, d *devInstance, login, attribute string, value any) {
 	t.Helper()
-	check(t, l.scim().Do(t.Context(), http.MethodPatch, "/Users/"+l.person(t, login), map[string]any{
+	check(t, d.scim().Do(t.Context(), http.MethodPatch, "/Users/"+d.userID(t, login), map[string]any{
 		"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
 		"Operations": []map[string]any{{"op": "replace", "path": attribute, "value": value}},
 	}, nil))
 }
 
-// npm runs a script of an example to its end.
-func npm(t *testing.T, name string, env []string, args ...string) {
+// runNPM runs a script of an example to its end.
+func runNPM(t *testing.T, name string, env []string, args ...string) {
 	t.Helper()
 	command := exec.CommandContext(t.Context(), "npm", args...)
 	command.Dir, command.Env = filepath.Join(example.Dir, name), append(os.Environ(), env...)
@@ -246,44 +246,44 @@ var (
 	markup  = regexp.MustCompile(`(?s)<script.*?</script>|<[^>]*>`)
 )
 
-// press opens a page, and walks on from its link or button with a label.
-func (v *visitor) press(t *testing.T, address, label string) page {
+// openAndClick opens a page, and walks on from its link or button with a label.
+func (u *browserUser) openAndClick(t *testing.T, address, label string) page {
 	t.Helper()
-	return v.pressOn(t, v.walk(t, address), label)
+	return u.click(t, u.browse(t, address), label)
 }
 
-// pressOn is press on a page that is open already.
-func (v *visitor) pressOn(t *testing.T, at page, label string) page {
+// click is press on a page that is open already.
+func (u *browserUser) click(t *testing.T, current page, label string) page {
 	t.Helper()
-	for _, link := range linkTag.FindAllStringSubmatch(at.body, -1) {
+	for _, link := range linkTag.FindAllStringSubmatch(current.body, -1) {
 		if link[2] == label {
-			return v.walk(t, resolve(t, at.url, html.UnescapeString(link[1])))
+			return u.browse(t, resolve(t, current.url, html.UnescapeString(link[1])))
 		}
 	}
-	form := formTag.FindStringSubmatch(at.body)
+	form := formTag.FindStringSubmatch(current.body)
 	if form == nil || !strings.Contains(form[2], label) {
-		t.Fatalf("no %q at %s: %s", label, at.url, at.text())
+		t.Fatalf("no %q at %s: %s", label, current.url, current.text())
 	}
 	var body bytes.Buffer
 	parts := multipart.NewWriter(&body) // the actions of Next.js take nothing else
 	for _, input := range inputTag.FindAllStringSubmatch(form[2], -1) {
-		if a := attributes(input[1]); a["name"] != "" {
+		if a := parseAttributes(input[1]); a["name"] != "" {
 			check(t, parts.WriteField(a["name"], a["value"]))
 		}
 	}
 	check(t, parts.Close())
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, resolve(t, at.url, attributes(form[1])["action"]), &body)
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, resolve(t, current.url, parseAttributes(form[1])["action"]), &body)
 	check(t, err)
 	request.Header.Set("Content-Type", parts.FormDataContentType())
-	request.Header.Set("Origin", at.url.Scheme+"://"+at.url.Host)
-	return v.send(t, request)
+	request.Header.Set("Origin", current.url.Scheme+"://"+current.url.Host)
+	return u.browseFrom(t, request)
 }
 
 func (p page) text() string {
 	return strings.Join(strings.Fields(html.UnescapeString(markup.ReplaceAllString(p.body, ""))), " ")
 }
 
-func (p page) shows(t *testing.T, texts ...string) {
+func (p page) wantText(t *testing.T, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
 		if !strings.Contains(p.text(), text) {
@@ -292,9 +292,9 @@ func (p page) shows(t *testing.T, texts ...string) {
 	}
 }
 
-func (p page) isSignedOut(t *testing.T) {
+func (p page) wantSignedOut(t *testing.T) {
 	t.Helper()
-	if p.shows(t, "Example", "Sign in"); p.status != http.StatusOK || strings.Contains(p.text(), "User") {
+	if p.wantText(t, "Example", "Sign in"); p.status != http.StatusOK || strings.Contains(p.text(), "User") {
 		t.Fatalf("%s is not the page for strangers: %d %s", p.url, p.status, p.text())
 	}
 }

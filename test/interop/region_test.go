@@ -49,7 +49,7 @@ func run(m *testing.M) int {
 type tenant struct{ region.Organization }
 
 // newTenant makes an organization whose people are provisioned; its domain is one that no other test uses at the same time.
-func newTenant(t *testing.T, slug string, people ...string) *tenant {
+func newTenant(t *testing.T, slug string, logins ...string) *tenant {
 	t.Helper()
 	o, err := us.NewOrganization(t.Context(), us.Nodes[0], slug, "", "acme.example")
 	if err != nil {
@@ -59,7 +59,7 @@ func newTenant(t *testing.T, slug string, people ...string) *tenant {
 		_ = us.Admin(context.Background(), us.Nodes[0], http.MethodDelete, "/organizations/"+o.ID, nil, nil)
 	})
 	tenant := &tenant{o}
-	for _, login := range people {
+	for _, login := range logins {
 		tenant.provision(t, login)
 	}
 	return tenant
@@ -67,23 +67,23 @@ func newTenant(t *testing.T, slug string, people ...string) *tenant {
 
 func (o *tenant) provision(t *testing.T, login string) string {
 	t.Helper()
-	return provision(t, o.At(us.Nodes[1]), login, login+"@acme.example")
+	return provision(t, o.ProvisioningAPI(us.Nodes[1]), login, login+"@acme.example")
 }
 
 // provision makes a person with a user name at acme.example, and returns their id.
 func provision(t *testing.T, scim region.API, login, email string) string {
 	t.Helper()
-	var made struct {
+	var created struct {
 		ID string `json:"id"`
 	}
 	err := scim.Do(t.Context(), http.MethodPost, "/Users", map[string]any{
 		"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
 		"userName": login + "@acme.example", "displayName": login, "active": true, "emails": []map[string]any{{"value": email, "primary": true}},
-	}, &made)
+	}, &created)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return made.ID
+	return created.ID
 }
 
 // connection is what the administration API says of a connection.
@@ -95,32 +95,32 @@ type connection struct {
 // connect makes a connection to a provider that answers at issuer.
 func (o *tenant) connect(t *testing.T, fields map[string]any) connection {
 	t.Helper()
-	var made connection
-	if err := us.Admin(t.Context(), us.Nodes[0], http.MethodPost, "/organizations/"+o.ID+"/connections", fields, &made); err != nil {
+	var created connection
+	if err := us.Admin(t.Context(), us.Nodes[0], http.MethodPost, "/organizations/"+o.ID+"/connections", fields, &created); err != nil {
 		t.Fatal(err)
 	}
-	return made
+	return created
 }
 
-// signedIn tells who a visitor is to a node, "" for nobody.
-func signedIn(t *testing.T, v *visitor, node *region.Node) string {
+// sessionLogin tells who a visitor is to a node, "" for nobody.
+func sessionLogin(t *testing.T, u *browserUser, node *region.Node) string {
 	t.Helper()
-	status, body, err := v.get(t.Context(), node.URL+"/api/v1/session")
+	status, body, err := u.get(t.Context(), node.URL+"/api/v1/session")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if status == http.StatusUnauthorized {
 		return ""
 	}
-	var who struct {
+	var session struct {
 		User struct {
 			UserName string `json:"userName"`
 		} `json:"user"`
 	}
-	if err := json.Unmarshal([]byte(body), &who); err != nil || status != http.StatusOK {
+	if err := json.Unmarshal([]byte(body), &session); err != nil || status != http.StatusOK {
 		t.Fatalf("session: %d %s", status, body)
 	}
-	return strings.TrimSuffix(who.User.UserName, "@acme.example")
+	return strings.TrimSuffix(session.User.UserName, "@acme.example")
 }
 
 // eventually waits until something holds on every node.

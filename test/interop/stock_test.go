@@ -11,8 +11,8 @@ import (
 
 // Where the application is: nobody listens there.
 const (
-	callbackURI = "http://127.0.0.1:9/callback"
-	byeURI      = "http://127.0.0.1:9/bye"
+	callbackURI   = "http://127.0.0.1:9/callback"
+	postLogoutURI = "http://127.0.0.1:9/bye"
 )
 
 // application is one of the operator's.
@@ -23,41 +23,41 @@ type application struct {
 
 func newApplication(t *testing.T, name string) application {
 	t.Helper()
-	var made application
-	fields := map[string]any{"name": name, "redirect_uris": []string{callbackURI}, "post_logout_redirect_uris": []string{byeURI}}
-	if err := us.Admin(t.Context(), us.Nodes[2], http.MethodPost, "/applications", fields, &made); err != nil {
+	var created application
+	fields := map[string]any{"name": name, "redirect_uris": []string{callbackURI}, "post_logout_redirect_uris": []string{postLogoutURI}}
+	if err := us.Admin(t.Context(), us.Nodes[2], http.MethodPost, "/applications", fields, &created); err != nil {
 		t.Fatal(err)
 	}
-	return made
+	return created
 }
 
-// told is what an application learns of a person.
-type told struct {
+// signInResult is what an application learns of a person.
+type signInResult struct {
 	Claims   map[string]any `json:"claims"`
 	Userinfo map[string]any `json:"userinfo"`
 	Logout   string         `json:"logout"` // where to send the person to sign out
 }
 
 // signIn has a stock client library of another language sign a visitor in, with more parameters of the request.
-func (a application) signIn(t *testing.T, v *visitor, parameters map[string]string) (got told) {
+func (a application) signIn(t *testing.T, u *browserUser, parameters map[string]string) (got signInResult) {
 	t.Helper()
-	client := start(t, "client.mjs", map[string]any{
-		"issuer": us.Nodes[0].URL + "/oidc", "id": a.ID, "secret": a.Secret, "redirect": callbackURI, "bye": byeURI,
+	client := startProgram(t, "client.mjs", map[string]any{
+		"issuer": us.Nodes[0].URL + "/oidc", "id": a.ID, "secret": a.Secret, "redirect": callbackURI, "bye": postLogoutURI,
 		"parameters": parameters,
 	})
-	v.stop = callbackURI
-	end := v.walk(t, client.line(t))
+	u.stopAt = callbackURI
+	end := u.browse(t, client.readLine(t))
 	if _, err := io.WriteString(client.in, end.url.String()+"\n"); err != nil {
 		t.Fatal(err)
 	}
-	if err := json.Unmarshal([]byte(client.line(t)), &got); err != nil {
+	if err := json.Unmarshal([]byte(client.readLine(t)), &got); err != nil {
 		t.Fatal(err)
 	}
 	return got
 }
 
 // A stock client signs a person in through our provider face, with discovery, PKCE, our keys and userinfo.
-func TestStockClient(t *testing.T) {
+func TestThirdPartyClient_signsIn(t *testing.T) {
 	idp, err := oidctest.New(oidctest.Config{
 		Users:   []oidctest.User{{Subject: "sub-ada", Email: "ada@acme.example", EmailVerified: true, Name: "ada", Password: "verysecure"}},
 		Clients: []oidctest.Client{{ID: "acme", Secret: secret}},
@@ -68,7 +68,7 @@ func TestStockClient(t *testing.T) {
 	t.Cleanup(idp.Close)
 	tenant := newTenant(t, "stock", "ada")
 	tenant.connect(t, map[string]any{"issuer": idp.Issuer(), "client_id": "acme", "client_secret": secret})
-	got := newApplication(t, "stock").signIn(t, newVisitor("ada"), nil)
+	got := newApplication(t, "stock").signIn(t, newBrowserUser("ada"), nil)
 	organization, _ := got.Claims["organization"].(map[string]any)
 	if organization["slug"] != "stock" || got.Userinfo["email"] != "ada@acme.example" || got.Claims["sid"] == "" {
 		t.Errorf("claims %v, userinfo %v", got.Claims, got.Userinfo)

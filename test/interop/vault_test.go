@@ -12,8 +12,8 @@ import (
 	"domicile/test/region"
 )
 
-// TestKeyring_vault: a node runs with a key ring that only Vault has, by the lines of docs/operations.md, and says why it cannot without.
-func TestKeyring_vault(t *testing.T) {
+// TestKeyring_loadsFromVault: a node runs with a key ring that only Vault has, by the lines of docs/operations.md, and says why it cannot without.
+func TestKeyring_loadsFromVault(t *testing.T) {
 	addresses, err := port.Free(2) // Vault takes the next port too
 	check(t, err)
 	t.Setenv("VAULT_ADDR", "http://"+addresses[0])
@@ -35,7 +35,7 @@ func TestKeyring_vault(t *testing.T) {
 	check(t, os.Remove(r.PKI("keyring.json")))
 	node := r.Nodes[0]
 	check(t, r.Launch(t.Context(), node))
-	check(t, r.At(node).Settle(t.Context()))
+	check(t, r.AdminAPI(node).ApplyDevSettings(t.Context()))
 	_, err = r.NewOrganization(t.Context(), node, "acme", "")
 	check(t, err)
 	check(t, node.Stop())

@@ -15,7 +15,7 @@ import (
 )
 
 // A provider in Go whose issuer ends with a slash, with at_hash, c_hash and azp, and without RFC 9207.
-func TestZitadelProvider(t *testing.T) {
+func TestZitadelProvider_signsIn(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -44,8 +44,8 @@ func TestZitadelProvider(t *testing.T) {
 	t.Cleanup(server.Close)
 
 	// The authority as an administrator types it, without the slash.
-	made := tenant.connect(t, map[string]any{"issuer": issuer[:len(issuer)-1], "client_id": "domicile", "client_secret": secret})
-	serve(made.RedirectURI)
+	conn := tenant.connect(t, map[string]any{"issuer": issuer[:len(issuer)-1], "client_id": "domicile", "client_secret": secret})
+	serve(conn.RedirectURI)
 	status, raw, err := region.Call(t.Context(), us.Client, http.MethodPost, o.SCIM(us.Nodes[2])+"/Users", o.Token, "application/scim+json", map[string]any{
 		"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
 		"userName": person.Email, "active": true, "emails": []map[string]any{{"value": person.Email, "primary": true}},
@@ -53,10 +53,10 @@ func TestZitadelProvider(t *testing.T) {
 	if err != nil || status != http.StatusCreated {
 		t.Fatalf("create: %d %v %s", status, err, raw)
 	}
-	v := newVisitor("test")
-	v.fields["email"], v.fields["username"], v.fields["password"] = person.Email, person.Username, person.Password
-	if end := v.walk(t, us.Nodes[0].URL+"/login"); end.status != http.StatusOK {
+	u := newBrowserUser("test")
+	u.fields["email"], u.fields["username"], u.fields["password"] = person.Email, person.Username, person.Password
+	if end := u.browse(t, us.Nodes[0].URL+"/login"); end.status != http.StatusOK {
 		t.Fatalf("the sign-in ended with %d at %s:\n%s", end.status, end.url, end.body)
 	}
-	eventually(t, "signed in", func(n *region.Node) bool { return signedIn(t, v, n) == person.Email })
+	eventually(t, "signed in", func(n *region.Node) bool { return sessionLogin(t, u, n) == person.Email })
 }

@@ -19,7 +19,7 @@ var block struct {
 	sync.Mutex
 	holder net.Listener
 	start  int
-	given  int // how many ports were given out; the block begins again at its end
+	next   int // how many ports were given out; the block begins again at its end
 }
 
 // Free returns loopback addresses that nobody listens on.
@@ -27,7 +27,7 @@ func Free(count int) ([]string, error) {
 	block.Lock()
 	defer block.Unlock()
 	if block.holder == nil {
-		if err := hold(); err != nil {
+		if err := reserveBlock(); err != nil {
 			return nil, err
 		}
 	}
@@ -36,8 +36,8 @@ func Free(count int) ([]string, error) {
 		if tried == blockSize-1 {
 			return nil, errors.New("found no free ports")
 		}
-		address := loopback(block.start + 1 + block.given%(blockSize-1))
-		block.given++
+		address := loopback(block.start + 1 + block.next%(blockSize-1))
+		block.next++
 		if listener, err := net.Listen("tcp", address); err == nil {
 			_ = listener.Close()
 			addresses = append(addresses, address)
@@ -46,8 +46,8 @@ func Free(count int) ([]string, error) {
 	return addresses, nil
 }
 
-// Laptop finds the first of 300 ports for `domicile dev`, of which those that it uses first are free.
-func Laptop(from int) (int, error) {
+// DevBase finds the first of 300 ports for `domicile dev`, of which those that it uses first are free.
+func DevBase(from int) (int, error) {
 	for base := from; base < 32_000; base += 300 {
 		free := true
 		for _, offset := range []int{0, 1, 2, 3, 11, 12, 13, 21, 22, 23, 100, 101, 102, 103, 111, 112, 113, 121, 122, 123, 200, 225, 226, 230} {
@@ -65,7 +65,7 @@ func Laptop(from int) (int, error) {
 	return 0, errors.New("no 300 free ports")
 }
 
-func hold() error {
+func reserveBlock() error {
 	for start := first; start < last; start += blockSize {
 		if listener, err := net.Listen("tcp", loopback(start)); err == nil {
 			block.holder, block.start = listener, start

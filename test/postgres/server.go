@@ -20,11 +20,11 @@ import (
 type Server struct {
 	bin, dir string
 	process  *exec.Cmd     // nil: it does not run
-	ended    chan struct{} // closed when that has ended
+	exited   chan struct{} // closed when that has ended
 }
 
-// nobody runs the server in place of root, whom it refuses.
-const nobody = 65534
+// nobodyID runs the server in place of root, whom it refuses.
+const nobodyID = 65534
 
 // New makes a server and starts it.
 func New(ctx context.Context) (*Server, error) {
@@ -49,7 +49,7 @@ func New(ctx context.Context) (*Server, error) {
 func (s *Server) create(ctx context.Context) error {
 	initdb := s.command("initdb", "--pgdata=data", "--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync")
 	if initdb.SysProcAttr.Credential != nil {
-		if err := os.Chown(s.dir, nobody, nobody); err != nil {
+		if err := os.Chown(s.dir, nobodyID, nobodyID); err != nil {
 			return err
 		}
 	}
@@ -70,10 +70,10 @@ func (s *Server) command(name string, args ...string) *exec.Cmd {
 	switch mapped := strings.Fields(string(users)); {
 	case os.Geteuid() != 0:
 	case len(mapped) == 3 && mapped[2] == "1": // root of a user namespace without other users
-		as := []syscall.SysProcIDMap{{ContainerID: nobody, HostID: 0, Size: 1}}
-		cmd.SysProcAttr.Cloneflags, cmd.SysProcAttr.UidMappings, cmd.SysProcAttr.GidMappings = syscall.CLONE_NEWUSER, as, as
+		idMap := []syscall.SysProcIDMap{{ContainerID: nobodyID, HostID: 0, Size: 1}}
+		cmd.SysProcAttr.Cloneflags, cmd.SysProcAttr.UidMappings, cmd.SysProcAttr.GidMappings = syscall.CLONE_NEWUSER, idMap, idMap
 	default:
-		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
+		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobodyID, Gid: nobodyID}
 	}
 	return cmd
 }
@@ -89,7 +89,7 @@ func (s *Server) Start(ctx context.Context) error {
 	defer cancel()
 	for {
 		select {
-		case <-s.ended: // it refuses to start until the processes of a killed one are gone
+		case <-s.exited: // it refuses to start until the processes of a killed one are gone
 			s.process = nil
 		default:
 		}
@@ -122,11 +122,11 @@ func (s *Server) launch() error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	ended := make(chan struct{})
-	s.process, s.ended = cmd, ended
+	exited := make(chan struct{})
+	s.process, s.exited = cmd, exited
 	go func() {
 		_ = cmd.Wait()
-		close(ended)
+		close(exited)
 	}()
 	return nil
 }
@@ -144,20 +144,20 @@ func (s *Server) Kill() error {
 			_ = syscall.Kill(child, syscall.SIGKILL)
 		}
 	}
-	s.end(syscall.SIGKILL)
+	s.stop(syscall.SIGKILL)
 	return nil
 }
 
-func (s *Server) end(signal syscall.Signal) {
+func (s *Server) stop(signal syscall.Signal) {
 	if s.process != nil {
 		_ = s.process.Process.Signal(signal)
-		<-s.ended
+		<-s.exited
 		s.process = nil
 	}
 }
 
 // Close stops the server and deletes its files.
 func (s *Server) Close() error {
-	s.end(syscall.SIGQUIT)
+	s.stop(syscall.SIGQUIT)
 	return os.RemoveAll(s.dir)
 }

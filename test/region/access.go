@@ -15,32 +15,32 @@ import (
 	"domicile/internal/api"
 )
 
-// places are teams by id, with the people in them.
-type places map[string]map[string]bool
+// teamMembers are teams by id, with the people in them.
+type teamMembers map[string]map[string]bool
 
-// sampled is of how many people every node is asked for the whole access.
-const sampled = 50
+// sampleSize is of how many people every node is asked for the whole access.
+const sampleSize = 50
 
 // CompareAccess compares the teams that each node derives, with their member counts and the access of some people, with what the identity
 // provider's groups say: each is a team of its active members. The organization's rules are those that it began with, nothing was given by
 // hand, and nobody writes. It returns how many teams there are.
 func (r *Region) CompareAccess(ctx context.Context, o Organization) (int, error) {
-	want, people, err := r.groups(ctx, o)
+	want, userIDs, err := r.expectedTeams(ctx, o)
 	if err != nil {
 		return 0, err
 	}
 	for _, node := range r.Nodes {
-		if err := errors.Join(r.compareTeams(ctx, node, o, want), r.comparePeople(ctx, node, o, want, people)); err != nil {
+		if err := errors.Join(r.compareTeams(ctx, node, o, want), r.compareUsers(ctx, node, o, want, userIDs)); err != nil {
 			return 0, fmt.Errorf("access at %s: %w", node.Name, err)
 		}
 	}
 	return len(want), nil
 }
 
-// groups reads groups and active people as the identity provider would.
-func (r *Region) groups(ctx context.Context, o Organization) (places, []string, error) {
+// expectedTeams reads groups and active people as the identity provider would.
+func (r *Region) expectedTeams(ctx context.Context, o Organization) (teamMembers, []string, error) {
 	active := make(map[string]bool)
-	err := r.each(ctx, o, "/Users", "active", func(raw json.RawMessage) error {
+	err := r.forEachResource(ctx, o, "/Users", "active", func(raw json.RawMessage) error {
 		user := struct {
 			ID     string
 			Active bool
@@ -54,8 +54,8 @@ func (r *Region) groups(ctx context.Context, o Organization) (places, []string, 
 	if err != nil {
 		return nil, nil, err
 	}
-	teams := make(places)
-	err = r.each(ctx, o, "/Groups", "members", func(raw json.RawMessage) error {
+	teams := make(teamMembers)
+	err = r.forEachResource(ctx, o, "/Groups", "members", func(raw json.RawMessage) error {
 		group := struct {
 			ID      string
 			Members []struct{ Value string }
@@ -75,8 +75,8 @@ func (r *Region) groups(ctx context.Context, o Organization) (places, []string, 
 	return teams, slices.Sorted(maps.Keys(active)), err
 }
 
-// each reads a list of SCIM resources, with one attribute of each beside its id.
-func (r *Region) each(ctx context.Context, o Organization, path, attribute string, take func(json.RawMessage) error) error {
+// forEachResource reads a list of SCIM resources, with one attribute of each beside its id.
+func (r *Region) forEachResource(ctx context.Context, o Organization, path, attribute string, visit func(json.RawMessage) error) error {
 	for read := 0; ; {
 		query := url.Values{"startIndex": {fmt.Sprint(read + 1)}, "count": {"500"}, "attributes": {"id," + attribute}}
 		status, raw, err := Call(ctx, r.Client, http.MethodGet, o.SCIM(r.Nodes[0])+path+"?"+query.Encode(), o.Token, "", nil)
@@ -88,7 +88,7 @@ func (r *Region) each(ctx context.Context, o Organization, path, attribute strin
 			return fmt.Errorf("GET %s: status %d: %w", path, status, err)
 		}
 		for _, resource := range list.Resources {
-			if err := take(resource); err != nil {
+			if err := visit(resource); err != nil {
 				return err
 			}
 		}
@@ -98,7 +98,7 @@ func (r *Region) each(ctx context.Context, o Organization, path, attribute strin
 	}
 }
 
-func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, want places) error {
+func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, want teamMembers) error {
 	seen := 0
 	for token := ""; ; {
 		var page api.Teams
@@ -107,8 +107,8 @@ func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, w
 			return err
 		}
 		for _, team := range page.Teams {
-			if members, there := want[team.ID]; !there || len(members) != team.Members {
-				return fmt.Errorf("team %q has %d members, not %d (its group is there: %t)", team.Name, team.Members, len(members), there)
+			if members, ok := want[team.ID]; !ok || len(members) != team.Members {
+				return fmt.Errorf("team %q has %d members, not %d (its group is there: %t)", team.Name, team.Members, len(members), ok)
 			}
 			seen++
 		}
@@ -122,26 +122,26 @@ func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, w
 	return nil
 }
 
-// comparePeople asks about some people, evenly spread.
-func (r *Region) comparePeople(ctx context.Context, node *Node, o Organization, want places, people []string) error {
-	for i := 0; i < len(people); i += max(1, len(people)/sampled) {
+// compareUsers asks about some people, evenly spread.
+func (r *Region) compareUsers(ctx context.Context, node *Node, o Organization, want teamMembers, userIDs []string) error {
+	for i := 0; i < len(userIDs); i += max(1, len(userIDs)/sampleSize) {
 		var access api.UserAccess
-		if err := r.Admin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/users/"+people[i]+"/access", nil, &access); err != nil {
+		if err := r.Admin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/users/"+userIDs[i]+"/access", nil, &access); err != nil {
 			return err
 		}
-		var got, due []string
+		var got, wantTeams []string
 		for _, team := range access.Teams {
 			got = append(got, team.ID)
 		}
 		for id, members := range want {
-			if members[people[i]] {
-				due = append(due, id)
+			if members[userIDs[i]] {
+				wantTeams = append(wantTeams, id)
 			}
 		}
 		slices.Sort(got)
-		slices.Sort(due)
-		if access.Role != string(directory.RoleMember) || !slices.Equal(got, due) {
-			return fmt.Errorf("user %s is %q in teams %s, not in %s", people[i], access.Role, strings.Join(got, " "), strings.Join(due, " "))
+		slices.Sort(wantTeams)
+		if access.Role != string(directory.RoleMember) || !slices.Equal(got, wantTeams) {
+			return fmt.Errorf("user %s is %q in teams %s, not in %s", userIDs[i], access.Role, strings.Join(got, " "), strings.Join(wantTeams, " "))
 		}
 	}
 	return nil

@@ -31,8 +31,8 @@ type Organization struct {
 // SCIM returns the organization's SCIM base URL at a node.
 func (o Organization) SCIM(node *Node) string { return node.URL + "/scim/v2/" + o.ID }
 
-// At is what the organization's identity provider has of a node.
-func (o Organization) At(node *Node) API { return API{node.client, o.SCIM(node), o.Token} }
+// ProvisioningAPI is what the organization's identity provider has of a node.
+func (o Organization) ProvisioningAPI(node *Node) API { return API{node.client, o.SCIM(node), o.Token} }
 
 // NewOrganization makes an organization with a SCIM token through the administration API of a node.
 func (r *Region) NewOrganization(ctx context.Context, node *Node, slug, profile string, domains ...string) (Organization, error) {
@@ -47,24 +47,24 @@ func (r *Region) NewOrganization(ctx context.Context, node *Node, slug, profile 
 			return Organization{}, err
 		}
 	}
-	var minted struct {
+	var created struct {
 		Token string `json:"token"`
 	}
-	err := r.Admin(ctx, node, http.MethodPost, "/organizations/"+o.ID+"/scim-tokens", map[string]any{"name": "test"}, &minted)
+	err := r.Admin(ctx, node, http.MethodPost, "/organizations/"+o.ID+"/scim-tokens", map[string]any{"name": "test"}, &created)
 	if err != nil {
 		return Organization{}, err
 	}
-	o.Token = minted.Token
+	o.Token = created.Token
 	return o, nil
 }
 
 // Admin calls the administration API of a node; a status of 300 or more is an error.
-func (r *Region) Admin(ctx context.Context, node *Node, method, path string, body, answer any) error {
-	return r.At(node).Do(ctx, method, path, body, answer)
+func (r *Region) Admin(ctx context.Context, node *Node, method, path string, body, out any) error {
+	return r.AdminAPI(node).Do(ctx, method, path, body, out)
 }
 
-// At is the operator's API at a node.
-func (r *Region) At(node *Node) API { return API{r.Client, node.URL + "/api/v1", r.Operator} }
+// AdminAPI is the operator's API at a node.
+func (r *Region) AdminAPI(node *Node) API { return API{r.Client, node.URL + "/api/v1", r.Operator} }
 
 // API is an address below which requests with a bearer token go.
 type API struct {
@@ -72,9 +72,9 @@ type API struct {
 	Base, Token string
 }
 
-// Settle decides for a new region what suits development and tests: a fresh organization and a token are all that SCIM needs, and nobody
+// ApplyDevSettings decides for a new region what suits development and tests: a fresh organization and a token are all that SCIM needs, and nobody
 // is slowed down. What was decided since stays.
-func (a API) Settle(ctx context.Context) error {
+func (a API) ApplyDevSettings(ctx context.Context) error {
 	var settings struct {
 		Version uint64 `json:"version"`
 	}
@@ -85,7 +85,7 @@ func (a API) Settle(ctx context.Context) error {
 }
 
 // Do sends a JSON request and reads the answer; a status of 300 or more is an error.
-func (a API) Do(ctx context.Context, method, path string, body, answer any) error {
+func (a API) Do(ctx context.Context, method, path string, body, out any) error {
 	status, raw, err := Call(ctx, a.Client, method, a.Base+path, a.Token, "application/json", body)
 	if err != nil {
 		return err
@@ -93,10 +93,10 @@ func (a API) Do(ctx context.Context, method, path string, body, answer any) erro
 	if status >= 300 {
 		return fmt.Errorf("%s %s: status %d: %s", method, path, status, raw)
 	}
-	if answer == nil {
+	if out == nil {
 		return nil
 	}
-	return json.Unmarshal(raw, answer)
+	return json.Unmarshal(raw, out)
 }
 
 // Call sends one JSON request with a bearer token and gives status and body.

@@ -44,9 +44,9 @@ func (r *Region) AwaitUnready(ctx context.Context, text string) error {
 	return nil
 }
 
-// RestoreByManual follows the manual's section "Restore a backup" for nodes that wait after LoseAllDisks. It runs the commands that the
+// RestoreAsDocumented follows the manual's section "Restore a backup" for nodes that wait after LoseAllDisks. It runs the commands that the
 // page has there, on the first node and without a terminal.
-func (r *Region) RestoreByManual(ctx context.Context, page string) error {
+func (r *Region) RestoreAsDocumented(ctx context.Context, page string) error {
 	text, err := os.ReadFile(page)
 	if err != nil {
 		return err

@@ -15,14 +15,14 @@ import (
 func (n *Node) FailDisk() error {
 	cmd := exec.Command("strace", "-f", "-p", strconv.Itoa(n.PID()), "-o", "/dev/null", "-e", "trace=fdatasync",
 		"-e", "inject=fdatasync:error=EIO:when=2+2")
-	says, err := cmd.StderrPipe()
+	stderr, err := cmd.StderrPipe()
 	if err != nil {
 		return err
 	}
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("a failing disk needs Debian's strace (make strace): %w", err)
 	}
-	lines := bufio.NewReader(says)
+	lines := bufio.NewReader(stderr)
 	line, err := lines.ReadString('\n')
 	go func() {
 		_, _ = io.Copy(io.Discard, lines)

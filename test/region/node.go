@@ -28,19 +28,19 @@ type Node struct {
 
 	PeerListen string // where the peer link listens; differs from Peer behind a relay
 
-	// Ended hears of a process that ended without having been told to. nil: nobody does.
-	Ended func(n *Node, exit error)
+	// OnUnexpectedExit hears of a process that ended without having been told to. nil: nobody does.
+	OnUnexpectedExit func(n *Node, exit error)
 
 	command []string // runs the binary
 	dir     string
 	data    string
 	client  *http.Client
 
-	mu   sync.Mutex
-	cmd  *exec.Cmd
-	told bool // to end
-	done chan struct{}
-	exit error
+	mu       sync.Mutex
+	cmd      *exec.Cmd
+	stopping bool // to end
+	done     chan struct{}
+	exit     error
 }
 
 // Status is what a node says about itself at /status.
@@ -61,8 +61,8 @@ type Status struct {
 	} `json:"members"`
 }
 
-// Use makes the node run another binary from its next start on.
-func (n *Node) Use(binary string) { n.command[len(n.command)-1] = binary }
+// SetBinary makes the node run another binary from its next start on.
+func (n *Node) SetBinary(binary string) { n.command[len(n.command)-1] = binary }
 
 // Data is the data directory that the node's configuration names.
 func (n *Node) Data() string { return n.data }
@@ -98,7 +98,7 @@ func (n *Node) Start() error {
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)
 	}
-	n.cmd, n.done, n.told = cmd, make(chan struct{}), false
+	n.cmd, n.done, n.stopping = cmd, make(chan struct{}), false
 	go n.wait(cmd, n.done)
 	return nil
 }
@@ -107,11 +107,11 @@ func (n *Node) wait(cmd *exec.Cmd, done chan struct{}) {
 	err := cmd.Wait()
 	n.mu.Lock()
 	n.cmd, n.exit = nil, err
-	told := n.told
+	stopping := n.stopping
 	n.mu.Unlock()
 	close(done)
-	if !told && n.Ended != nil {
-		n.Ended(n, err)
+	if !stopping && n.OnUnexpectedExit != nil {
+		n.OnUnexpectedExit(n, err)
 	}
 }
 
@@ -132,7 +132,7 @@ func (n *Node) Signal(s syscall.Signal) error {
 	if n.cmd == nil {
 		return fmt.Errorf("node %s is not running", n.Name)
 	}
-	n.told = n.told || s == syscall.SIGTERM || s == syscall.SIGKILL
+	n.stopping = n.stopping || s == syscall.SIGTERM || s == syscall.SIGKILL
 	return n.cmd.Process.Signal(s)
 }
 
@@ -145,8 +145,8 @@ func (n *Node) Kill() error {
 	return err
 }
 
-// stopGrace is how long a node may take to end in order.
-const stopGrace = 40 * time.Second
+// stopTimeout is how long a node may take to end in order.
+const stopTimeout = 40 * time.Second
 
 // Stop ends the process in order (SIGTERM), or by force when that takes too long, which is an error.
 func (n *Node) Stop() error {
@@ -154,7 +154,7 @@ func (n *Node) Stop() error {
 		return err
 	}
 	_ = n.Signal(syscall.SIGCONT) // a frozen one has to go on to end
-	exit, err := n.Wait(stopGrace)
+	exit, err := n.Wait(stopTimeout)
 	if err != nil {
 		return errors.Join(err, n.Kill())
 	}
@@ -162,7 +162,7 @@ func (n *Node) Stop() error {
 }
 
 // Wait waits for the process to end and returns how it ended.
-func (n *Node) Wait(limit time.Duration) (exit, err error) {
+func (n *Node) Wait(timeout time.Duration) (exit, err error) {
 	n.mu.Lock()
 	done := n.done
 	n.mu.Unlock()
@@ -171,8 +171,8 @@ func (n *Node) Wait(limit time.Duration) (exit, err error) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		return n.exit, nil
-	case <-time.After(limit):
-		return nil, fmt.Errorf("node %s still runs after %s", n.Name, limit)
+	case <-time.After(timeout):
+		return nil, fmt.Errorf("node %s still runs after %s", n.Name, timeout)
 	}
 }
 
@@ -227,12 +227,12 @@ func (n *Node) Digest(ctx context.Context) (seq uint64, digest string, err error
 	if status != http.StatusOK {
 		return 0, "", fmt.Errorf("digest of %s: %d", n.Name, status)
 	}
-	var answer struct {
+	var resp struct {
 		Seq    uint64 `json:"seq"`
 		Digest string `json:"digest"`
 	}
-	err = json.Unmarshal(body, &answer)
-	return answer.Seq, answer.Digest, err
+	err = json.Unmarshal(body, &resp)
+	return resp.Seq, resp.Digest, err
 }
 
 func (n *Node) get(ctx context.Context, url string) (int, []byte, error) {

@@ -19,16 +19,16 @@ const (
 	ownerPassword = "owner"
 )
 
-// ownersKey returns a key that an owner of the organization has created. The owner, and the connection through which the owner signs in,
+// createKeyAsOwner returns a key that an owner of the organization has created. The owner, and the connection through which the owner signs in,
 // exist only during the call.
-func (r *Region) ownersKey(ctx context.Context, o Organization, right string) (key string, err error) {
+func (r *Region) createKeyAsOwner(ctx context.Context, o Organization, permission string) (key string, err error) {
 	provider, transport, err := r.startProvider()
 	if err != nil {
 		return "", err
 	}
 	defer provider.Close()
 	node, path := r.Nodes[0], "/organizations/"+o.ID
-	admin, scim := r.At(node), API{r.Client, o.SCIM(node), o.Token}
+	admin, scim := r.AdminAPI(node), API{r.Client, o.SCIM(node), o.Token}
 	var connection, user struct{ ID string }
 	fields := map[string]any{"issuer": provider.Issuer(), "client_id": "consent", "client_secret": ownerPassword}
 	if err := admin.Do(ctx, http.MethodPost, path+"/connections", fields, &connection); err != nil {
@@ -51,11 +51,11 @@ func (r *Region) ownersKey(ctx context.Context, o Organization, right string) (k
 	if _, _, err := browser.SignIn(ctx, start, ownerEmail, ownerPassword); err != nil {
 		return "", err
 	}
-	return createKey(ctx, browser, admin.Base+path+"/keys", right)
+	return createKey(ctx, browser, admin.Base+path+"/keys", permission)
 }
 
-func createKey(ctx context.Context, browser *oidctest.Browser, address, right string) (string, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(`{"name":"Owner","rights":["`+right+`"]}`))
+func createKey(ctx context.Context, browser *oidctest.Browser, address, permission string) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(`{"name":"Owner","rights":["`+permission+`"]}`))
 	if err != nil {
 		return "", err
 	}

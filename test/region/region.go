@@ -69,7 +69,7 @@ func Start(ctx context.Context, o Options) (*Region, error) {
 	if err := r.Launch(ctx, r.Nodes...); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	if err := r.At(r.Nodes[0]).Settle(ctx); err != nil {
+	if err := r.AdminAPI(r.Nodes[0]).ApplyDevSettings(ctx); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	return r, nil
@@ -87,7 +87,7 @@ func Prepare(ctx context.Context, o Options) (*Region, error) {
 		return nil, err
 	}
 	r := &Region{Options: o, Client: NewClient()}
-	operator, err := Secret(r.OperatorTokenFile())
+	operator, err := LoadOrCreateSecret(r.OperatorTokenFile())
 	if err != nil {
 		return nil, err
 	}
@@ -136,8 +136,8 @@ func (r *Region) PKI(file string) string { return filepath.Join(r.Dir, "pki", fi
 // OperatorTokenFile is the path of the operator's token.
 func (r *Region) OperatorTokenFile() string { return filepath.Join(r.Dir, "operator-token") }
 
-// Secret reads a secret, or makes it and its file.
-func Secret(path string) (seal.Secret, error) {
+// LoadOrCreateSecret reads a secret, or makes it and its file.
+func LoadOrCreateSecret(path string) (seal.Secret, error) {
 	secret, err := seal.ReadSecretFile(path)
 	if !errors.Is(err, os.ErrNotExist) {
 		return secret, err
@@ -237,18 +237,18 @@ const levelTimeout = 5 * time.Second
 func (r *Region) AwaitLevel(ctx context.Context, want uint64) error {
 	until := time.Now().Add(levelTimeout)
 	for {
-		var wrong error
+		var mismatch error
 		for _, node := range r.Nodes {
 			s, err := node.Status(ctx)
 			if err != nil {
 				return err
 			}
 			if s.Level != want {
-				wrong = fmt.Errorf("%s is at level %d, not %d", node.Name, s.Level, want)
+				mismatch = fmt.Errorf("%s is at level %d, not %d", node.Name, s.Level, want)
 			}
 		}
-		if wrong == nil || time.Now().After(until) {
-			return wrong
+		if mismatch == nil || time.Now().After(until) {
+			return mismatch
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
@@ -299,15 +299,15 @@ func (r *Region) Followers(ctx context.Context) ([]*Node, error) {
 	return followers, nil
 }
 
-// Cut cuts a node off from the others: from now on no byte passes between it and them, and nobody is told. The region was
+// Isolate cuts a node off from the others: from now on no byte passes between it and them, and nobody is told. The region was
 // started with Relays.
-func (r *Region) Cut(node *Node) { r.relays.set(node, true) }
+func (r *Region) Isolate(node *Node) { r.relays.setIsolated(node, true) }
 
-// Mend undoes Cut.
-func (r *Region) Mend(node *Node) { r.relays.set(node, false) }
+// Reconnect undoes Cut.
+func (r *Region) Reconnect(node *Node) { r.relays.setIsolated(node, false) }
 
-// Move gives the peer link of every node another port, and tells all of them. No node may be running.
-func (r *Region) Move() error {
+// ChangePeerPorts gives the peer link of every node another port, and tells all of them. No node may be running.
+func (r *Region) ChangePeerPorts() error {
 	for _, node := range r.Nodes {
 		host, text, err := net.SplitHostPort(node.Peer)
 		if err != nil {
@@ -331,14 +331,14 @@ func (r *Region) Move() error {
 // Stop ends all running nodes in order, at the same time.
 func (r *Region) Stop() error {
 	var wait sync.WaitGroup
-	faults := make([]error, len(r.Nodes))
+	errs := make([]error, len(r.Nodes))
 	for i, node := range r.Nodes {
 		if node.PID() != 0 {
-			wait.Go(func() { faults[i] = node.Stop() })
+			wait.Go(func() { errs[i] = node.Stop() })
 		}
 	}
 	wait.Wait()
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // Close kills what still runs.

@@ -16,58 +16,58 @@ import (
 // because all nodes have the same address. What was on its way arrives when the cut is mended, as it does where a network
 // lost packets for a while.
 type relays struct {
-	nodes []*Node
-	ends  []net.Listener
-	done  chan struct{}
-	work  sync.WaitGroup
+	nodes     []*Node
+	listeners []net.Listener
+	done      chan struct{}
+	work      sync.WaitGroup
 
-	mu      sync.Mutex
-	cut     map[*Node]bool        // guarded by mu, as all below
-	changed chan struct{}         // closed when cut changes
-	open    map[net.Conn]struct{} // nil once closed
+	mu       sync.Mutex
+	isolated map[*Node]bool        // guarded by mu, as all below
+	changed  chan struct{}         // closed when cut changes
+	open     map[net.Conn]struct{} // nil once closed
 }
 
 // openRelays puts a relay before each node. From then on the node's Peer is the address that others dial; the node listens
 // at its PeerListen.
 func openRelays(nodes []*Node) (*relays, error) {
 	r := &relays{
-		nodes: nodes, done: make(chan struct{}), cut: make(map[*Node]bool), changed: make(chan struct{}), open: make(map[net.Conn]struct{}),
+		nodes: nodes, done: make(chan struct{}), isolated: make(map[*Node]bool), changed: make(chan struct{}), open: make(map[net.Conn]struct{}),
 	}
 	for _, node := range nodes {
-		end, err := listenBeside(nodes)
+		listener, err := listenOnUnassignedPort(nodes)
 		if err != nil {
 			return nil, errors.Join(err, r.close())
 		}
-		r.ends = append(r.ends, end)
-		node.Peer = end.Addr().String()
-		r.work.Go(func() { r.serve(end, node) })
+		r.listeners = append(r.listeners, listener)
+		node.Peer = listener.Addr().String()
+		r.work.Go(func() { r.serve(listener, node) })
 	}
 	return r, nil
 }
 
-// listenBeside listens at a port that none of the nodes is going to listen at: theirs are free until they start.
-func listenBeside(nodes []*Node) (net.Listener, error) {
+// listenOnUnassignedPort listens at a port that none of the nodes is going to listen at: theirs are free until they start.
+func listenOnUnassignedPort(nodes []*Node) (net.Listener, error) {
 	for {
-		end, err := net.Listen("tcp4", "127.0.0.1:0")
+		listener, err := net.Listen("tcp4", "127.0.0.1:0")
 		if err != nil {
 			return nil, err
 		}
 		taken := slices.ContainsFunc(nodes, func(n *Node) bool {
-			at := end.Addr().String()
-			return n.PeerListen == at || n.Peer == at || strings.HasSuffix(n.URL, at) || strings.HasSuffix(n.Ops, at)
+			addr := listener.Addr().String()
+			return n.PeerListen == addr || n.Peer == addr || strings.HasSuffix(n.URL, addr) || strings.HasSuffix(n.Ops, addr)
 		})
 		if !taken {
-			return end, nil
+			return listener, nil
 		}
-		defer end.Close() // not at once, so that it does not come again
+		defer listener.Close() // not at once, so that it does not come again
 	}
 }
 
 func (r *relays) close() error {
 	close(r.done)
 	var err error
-	for _, end := range r.ends {
-		err = errors.Join(err, end.Close())
+	for _, listener := range r.listeners {
+		err = errors.Join(err, listener.Close())
 	}
 	r.mu.Lock()
 	for conn := range r.open {
@@ -79,22 +79,22 @@ func (r *relays) close() error {
 	return err
 }
 
-// set cuts a node off, or mends the cut.
-func (r *relays) set(node *Node, cut bool) {
+// setIsolated cuts a node off, or mends the cut.
+func (r *relays) setIsolated(node *Node, isolated bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.cut[node] = cut
+	r.isolated[node] = isolated
 	close(r.changed)
 	r.changed = make(chan struct{})
 }
 
-// pass waits until nothing is cut between two nodes; false: the relays were closed.
-func (r *relays) pass(a, b *Node) bool {
+// waitConnected waits until nothing is cut between two nodes; false: the relays were closed.
+func (r *relays) waitConnected(a, b *Node) bool {
 	for {
 		r.mu.Lock()
-		cut, changed := r.cut[a] || r.cut[b], r.changed
+		isolated, changed := r.isolated[a] || r.isolated[b], r.changed
 		r.mu.Unlock()
-		if !cut {
+		if !isolated {
 			return true
 		}
 		select {
@@ -105,8 +105,8 @@ func (r *relays) pass(a, b *Node) bool {
 	}
 }
 
-// keep notes a connection that close has to end; false: it is too late.
-func (r *relays) keep(conn net.Conn) bool {
+// track notes a connection that close has to end; false: it is too late.
+func (r *relays) track(conn net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.open == nil {
@@ -116,22 +116,22 @@ func (r *relays) keep(conn net.Conn) bool {
 	return true
 }
 
-func (r *relays) drop(conn net.Conn) {
+func (r *relays) release(conn net.Conn) {
 	_ = conn.Close()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.open, conn)
 }
 
-func (r *relays) serve(end net.Listener, to *Node) {
+func (r *relays) serve(listener net.Listener, to *Node) {
 	for {
-		conn, err := end.Accept()
+		conn, err := listener.Accept()
 		if err != nil {
 			return
 		}
 		r.work.Go(func() {
-			defer r.drop(conn)
-			if r.keep(conn) {
+			defer r.release(conn)
+			if r.track(conn) {
 				r.relay(conn, to)
 			}
 		})
@@ -140,16 +140,16 @@ func (r *relays) serve(end net.Listener, to *Node) {
 
 // relay leads one connection on, once it can be made.
 func (r *relays) relay(conn net.Conn, to *Node) {
-	from := r.caller(conn)
-	if from == nil || !r.pass(from, to) {
+	from := r.dialingNode(conn)
+	if from == nil || !r.waitConnected(from, to) {
 		return
 	}
 	onward, err := net.Dial("tcp4", to.PeerListen)
 	if err != nil {
 		return
 	}
-	defer r.drop(onward)
-	if !r.keep(onward) {
+	defer r.release(onward)
+	if !r.track(onward) {
 		return
 	}
 	var both sync.WaitGroup
@@ -165,7 +165,7 @@ func (r *relays) pump(to, from net.Conn, a, b *Node) {
 	buffer := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buffer)
-		if !r.pass(a, b) { // an end is no news either while the network is cut
+		if !r.waitConnected(a, b) { // an end is no news either while the network is cut
 			return
 		}
 		if n > 0 {
@@ -179,8 +179,8 @@ func (r *relays) pump(to, from net.Conn, a, b *Node) {
 	}
 }
 
-// caller finds the node at the other end of a connection: the one whose process has the socket. nil: none has it any more.
-func (r *relays) caller(conn net.Conn) *Node {
+// dialingNode finds the node at the other end of a connection: the one whose process has the socket. nil: none has it any more.
+func (r *relays) dialingNode(conn net.Conn) *Node {
 	socket, err := socketOf(conn.RemoteAddr(), conn.LocalAddr())
 	if err != nil {
 		return nil
@@ -206,7 +206,7 @@ func socketOf(from, to net.Addr) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	ends := inTable(from) + " " + inTable(to)
+	ends := formatProcAddr(from) + " " + formatProcAddr(to)
 	for line := range strings.Lines(string(table)) {
 		if fields := strings.Fields(line); len(fields) > 9 && fields[1]+" "+fields[2] == ends {
 			return "socket:[" + fields[9] + "]", nil
@@ -215,8 +215,8 @@ func socketOf(from, to net.Addr) (string, error) {
 	return "", fmt.Errorf("no socket goes from %s to %s", from, to)
 }
 
-// inTable writes an address on loopback as /proc/net/tcp does.
-func inTable(address net.Addr) string {
+// formatProcAddr writes an address on loopback as /proc/net/tcp does.
+func formatProcAddr(address net.Addr) string {
 	tcp := address.(*net.TCPAddr)
 	ip := tcp.IP.To4()
 	return fmt.Sprintf("%02X%02X%02X%02X:%04X", ip[3], ip[2], ip[1], ip[0], tcp.Port)

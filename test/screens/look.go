@@ -12,7 +12,7 @@ import (
 )
 
 // The looks of a page.
-var looks = []struct {
+var displayModes = []struct {
 	suffix   string
 	viewport chromedp.Action[chromedp.Void]
 	scheme   string
@@ -24,43 +24,43 @@ var looks = []struct {
 	{"-german", chromedp.EmulateViewport(1200, 800), "light", "de"},
 }
 
-// photograph takes a picture of the page that is open, in each of its looks or the first, and has axe-core judge it, if that is given.
-func (s *studio) photograph(browser context.Context, name string) error {
-	for i, look := range looks {
-		if i > 0 && !s.looks {
+// capture takes a picture of the page that is open, in each of its looks or the first, and has axe-core judge it, if that is given.
+func (s *screenshotter) capture(browser context.Context, name string) error {
+	for i, mode := range displayModes {
+		if i > 0 && !s.allModes {
 			break
 		}
-		if _, err := chromedp.Run(browser, chromedp.Steps(look.viewport, prefer(look.scheme, look.language), chromedp.Reload())); err != nil {
+		if _, err := chromedp.Run(browser, chromedp.Steps(mode.viewport, setPreferences(mode.scheme, mode.language), chromedp.Reload())); err != nil {
 			return err
 		}
 		png, err := chromedp.Run(browser, chromedp.FullScreenshot(100))
 		if err != nil {
 			return err
 		}
-		name := name + look.suffix
+		name := name + mode.suffix
 		if err := os.WriteFile(filepath.Join(s.out, name+".png"), png, 0o644); err != nil {
 			return err
 		}
-		if err := s.judge(browser, name); err != nil {
+		if err := s.checkAccessibility(browser, name); err != nil {
 			return err
 		}
 	}
-	_, err := chromedp.Run(browser, chromedp.Steps(looks[0].viewport, prefer(looks[0].scheme, looks[0].language)))
+	_, err := chromedp.Run(browser, chromedp.Steps(displayModes[0].viewport, setPreferences(displayModes[0].scheme, displayModes[0].language)))
 	return err
 }
 
-// judgement runs axe-core's rules of WCAG 2.2 AA and returns a line for each finding.
-const judgement = `axe.run({runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]}).then((found) =>
+// axeScript runs axe-core's rules of WCAG 2.2 AA and returns a line for each finding.
+const axeScript = `axe.run({runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]}).then((found) =>
 	found.violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.target.join(" ") + " (" + v.help + ")")))`
 
-func (s *studio) judge(browser context.Context, name string) error {
+func (s *screenshotter) checkAccessibility(browser context.Context, name string) error {
 	if s.axe == "" {
 		return nil
 	}
 	if _, err := chromedp.Run(browser, chromedp.Evaluate[any](s.axe+"; 0")); err != nil {
 		return fmt.Errorf("axe-core: %w", err)
 	}
-	findings, err := chromedp.Run(browser, chromedp.Evaluate[[]string](judgement, chromedp.EvalAwaitPromise))
+	findings, err := chromedp.Run(browser, chromedp.Evaluate[[]string](axeScript, chromedp.EvalAwaitPromise))
 	for _, finding := range findings {
 		s.findings++
 		fmt.Printf("%s: %s\n", name, finding)
@@ -68,8 +68,8 @@ func (s *studio) judge(browser context.Context, name string) error {
 	return err
 }
 
-// prefer tells pages which colours and language the person likes, and that nothing should move: a picture does not wait.
-func prefer(scheme, language string) chromedp.Action[chromedp.Void] {
+// setPreferences tells pages which colours and language the person likes, and that nothing should move: a picture does not wait.
+func setPreferences(scheme, language string) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 			Features: []*emulation.MediaFeature{

@@ -20,21 +20,21 @@ import (
 	testregion "domicile/test/region"
 )
 
-// studio takes pictures of pages.
-type studio struct {
+// screenshotter takes pictures of pages.
+type screenshotter struct {
 	out      string
-	looks    bool
+	allModes bool
 	axe      string // the script of axe-core; empty: nobody judges
 	findings int
 }
 
 func main() {
 	log.SetFlags(0)
-	var s studio
+	var s screenshotter
 	data := flag.String("dev", ".dev", "directory of the running dev installation")
 	axe := flag.String("axe", "", "file of axe-core, which judges each page")
 	flag.StringVar(&s.out, "out", "bin/screens", "directory for the pictures")
-	flag.BoolVar(&s.looks, "looks", true, "also on a phone, in the dark and in German")
+	flag.BoolVar(&s.allModes, "looks", true, "also on a phone, in the dark and in German")
 	flag.Usage = func() {
 		fmt.Fprintln(flag.CommandLine.Output(), "usage: screens [flags] [path …], such as /console/acme/people; none: every page")
 		flag.PrintDefaults()
@@ -51,7 +51,7 @@ func main() {
 		log.Fatal(err)
 	}
 	if flag.NArg() == 0 {
-		if err := s.keepBest(); err != nil {
+		if err := s.copyReadmeScreenshots(); err != nil {
 			log.Fatal(err)
 		}
 	}
@@ -60,11 +60,11 @@ func main() {
 	}
 }
 
-// best are the pictures that the README shows, which are kept with it.
-var best = []string{"acme.png", "acme-people-one.png", "acme-connect-one.png"}
+// readmeScreenshots are the pictures that the README shows, which are kept with it.
+var readmeScreenshots = []string{"acme.png", "acme-people-one.png", "acme-connect-one.png"}
 
-func (s *studio) keepBest() error {
-	for _, name := range best {
+func (s *screenshotter) copyReadmeScreenshots() error {
+	for _, name := range readmeScreenshots {
 		picture, err := os.ReadFile(filepath.Join(s.out, name))
 		if err != nil {
 			return err
@@ -76,14 +76,14 @@ func (s *studio) keepBest() error {
 	return nil
 }
 
-// tour is some pages, and how the browser that looks at them comes in.
-type tour struct {
-	root  string // below which they are
-	paths []string
-	enter func(browser context.Context) error
+// pageGroup is some pages, and how the browser that looks at them comes in.
+type pageGroup struct {
+	root   string // below which they are
+	paths  []string
+	signIn func(browser context.Context) error
 }
 
-func (s *studio) run(data string, wanted []string) error {
+func (s *screenshotter) run(data string, wanted []string) error {
 	installation, err := dev.ReadManifest(data)
 	if err != nil {
 		return err
@@ -92,48 +92,48 @@ func (s *studio) run(data string, wanted []string) error {
 		return err
 	}
 	region := installation.Regions[0]
-	tours := []tour{
+	groups := []pageGroup{
 		{"/login", []string{"/login", "/login/" + region.Organizations[0].Slug, "/login/local", "/login/emergency"}, func(context.Context) error { return nil }},
-		{pages.Root(""), below(pages.Root(""), pages.OfRegion), func(browser context.Context) error { return follow(browser, region) }},
-		{"/", append([]string{"/", "/account", "/logout"}, below(pages.Root(region.Organizations[0].Slug), pages.OfOrganization)...), func(browser context.Context) error {
-			return signIn(browser, region.LoginURL, installation.IdP.Users[0])
+		{pages.Root(""), pagePaths(pages.Root(""), pages.OfRegion), func(browser context.Context) error { return signInAsOperator(browser, region) }},
+		{"/", append([]string{"/", "/account", "/logout"}, pagePaths(pages.Root(region.Organizations[0].Slug), pages.OrganizationPages)...), func(browser context.Context) error {
+			return signInAsOwner(browser, region.LoginURL, installation.IdP.Users[0])
 		}},
 	}
 	for _, path := range wanted { // goes to the first tour that it is below
-		i := slices.IndexFunc(tours, func(t tour) bool { return strings.HasPrefix(path, t.root) })
-		if !slices.Contains(tours[i].paths, path) {
-			tours[i].paths = append(tours[i].paths, path)
+		i := slices.IndexFunc(groups, func(t pageGroup) bool { return strings.HasPrefix(path, t.root) })
+		if !slices.Contains(groups[i].paths, path) {
+			groups[i].paths = append(groups[i].paths, path)
 		}
 	}
-	for _, t := range tours {
+	for _, t := range groups {
 		if len(wanted) > 0 {
 			t.paths = slices.DeleteFunc(t.paths, func(path string) bool { return !slices.Contains(wanted, path) })
 		}
-		if err := s.visit(t, strings.TrimSuffix(region.LoginURL, "/login")); err != nil {
+		if err := s.captureGroup(t, strings.TrimSuffix(region.LoginURL, "/login")); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// visit takes pictures of some pages in a browser of their own.
-func (s *studio) visit(t tour, home string) error {
+// captureGroup takes pictures of some pages in a browser of their own.
+func (s *screenshotter) captureGroup(t pageGroup, home string) error {
 	if len(t.paths) == 0 {
 		return nil
 	}
-	browser, cancel, err := open()
+	browser, cancel, err := openBrowser()
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	if err := t.enter(browser); err != nil {
+	if err := t.signIn(browser); err != nil {
 		return fmt.Errorf("come in: %w", err)
 	}
 	for _, path := range t.paths {
 		if err := goTo(browser, home, path); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
-		if err := s.photograph(browser, nameOf(path)); err != nil {
+		if err := s.capture(browser, screenshotName(path)); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 		fmt.Println(path)
@@ -141,7 +141,7 @@ func (s *studio) visit(t tour, home string) error {
 	return nil
 }
 
-func below(root string, all []pages.Page) []string {
+func pagePaths(root string, all []pages.Page) []string {
 	var paths []string
 	for _, page := range all {
 		paths = append(paths, root+page.Path)
@@ -149,24 +149,24 @@ func below(root string, all []pages.Page) []string {
 	return paths
 }
 
-// nameOf makes the name of a picture from the address of its page.
-func nameOf(path string) string {
+// screenshotName makes the name of a picture from the address of its page.
+func screenshotName(path string) string {
 	name := strings.Trim(strings.NewReplacer("/:id", "/one", "?", "-", "=", "-", "&", "-").Replace(path), "/")
 	return cmp.Or(strings.ReplaceAll(strings.TrimPrefix(name, "console/"), "/", "-"), "home")
 }
 
-// lists are where links to pages about single things are, unless it is the page above them.
-var lists = map[string]string{"connect": "sign-in", "requests": "sign-in"}
+// listPages are where links to pages about single things are, unless it is the page above them.
+var listPages = map[string]string{"connect": "sign-in", "requests": "sign-in"}
 
 // goTo opens a page. One about a single thing is opened by the first link to one; without any the list stays open.
 func goTo(browser context.Context, home, path string) error {
-	above, single := strings.CutSuffix(path, "/:id")
-	kind := above[strings.LastIndexByte(above, '/')+1:]
-	list := strings.TrimSuffix(above, kind) + cmp.Or(lists[kind], kind)
-	if !single {
+	parent, isDetail := strings.CutSuffix(path, "/:id")
+	kind := parent[strings.LastIndexByte(parent, '/')+1:]
+	list := strings.TrimSuffix(parent, kind) + cmp.Or(listPages[kind], kind)
+	if !isDetail {
 		list = path
 	}
-	if _, err := chromedp.Run(browser, chromedp.Navigate(home+list)); err != nil || !single {
+	if _, err := chromedp.Run(browser, chromedp.Navigate(home+list)); err != nil || !isDetail {
 		return err
 	}
 	link, err := chromedp.Run(browser, chromedp.Evaluate[string](
@@ -178,32 +178,32 @@ func goTo(browser context.Context, home, path string) error {
 	return err
 }
 
-// signIn comes in as an owner, through the demo provider.
-func signIn(browser context.Context, page string, person dev.LoginManifest) error {
+// signInAsOwner comes in as an owner, through the demo provider.
+func signInAsOwner(browser context.Context, page string, user dev.LoginManifest) error {
 	_, err := chromedp.Run(browser, chromedp.Steps(
-		chromedp.Navigate(page), chromedp.SetValue("#email", person.Email), chromedp.Click(`form[action="/login/start"] button.primary`),
-		chromedp.WaitVisible("#password"), chromedp.SetValue("#email", person.Email), chromedp.SendKeys("#password", person.Password),
+		chromedp.Navigate(page), chromedp.SetValue("#email", user.Email), chromedp.Click(`form[action="/login/start"] button.primary`),
+		chromedp.WaitVisible("#password"), chromedp.SetValue("#email", user.Email), chromedp.SendKeys("#password", user.Password),
 		chromedp.Click("form button[type=submit]"), chromedp.WaitVisible(".person"),
 	))
 	return err
 }
 
-// follow comes in as the operator, by a link of the API.
-func follow(browser context.Context, region dev.RegionManifest) error {
-	var made struct {
+// signInAsOperator comes in as the operator, by a link of the API.
+func signInAsOperator(browser context.Context, region dev.RegionManifest) error {
+	var link struct {
 		URL string `json:"url"`
 	}
 	operator := testregion.API{Client: testregion.NewClient(), Base: region.URL + "/api/v1", Token: region.OperatorToken}
-	if err := operator.Do(browser, http.MethodPost, "/console-links", nil, &made); err != nil {
+	if err := operator.Do(browser, http.MethodPost, "/console-links", nil, &link); err != nil {
 		return err
 	}
 	_, err := chromedp.Run(browser, chromedp.Steps(
-		chromedp.Navigate(made.URL), chromedp.Click("main form button"), chromedp.WaitVisible(".menu"),
+		chromedp.Navigate(link.URL), chromedp.Click("main form button"), chromedp.WaitVisible(".menu"),
 	))
 	return err
 }
 
-func open() (context.Context, func(), error) {
+func openBrowser() (context.Context, func(), error) {
 	profile, err := os.MkdirTemp("", "screens-")
 	if err != nil {
 		return nil, nil, err

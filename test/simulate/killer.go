@@ -31,13 +31,13 @@ type killer struct {
 
 func newKiller(r *region.Region, planned int) *killer { return &killer{region: r, planned: planned} }
 
-// watch returns what follows the progress of a run: it strikes in the middle of users, of memberships, and of whatever else
+// progressFunc returns what follows the progress of a run: it strikes in the middle of users, of memberships, and of whatever else
 // the provider writes, until all planned kills are done.
-func (k *killer) watch(ctx context.Context) func(simulate.Progress) {
-	struck := make(map[string]bool)
+func (k *killer) progressFunc(ctx context.Context) func(simulate.Progress) {
+	killedIn := make(map[string]bool)
 	return func(p simulate.Progress) {
 		if !strings.HasSuffix(p.Phase, ": users") && !strings.HasSuffix(p.Phase, ": memberships") ||
-			strings.HasPrefix(p.Phase, "verify") || struck[p.Phase] || p.Done < p.Total/3 {
+			strings.HasPrefix(p.Phase, "verify") || killedIn[p.Phase] || p.Done < p.Total/3 {
 			return
 		}
 		k.mu.Lock()
@@ -45,14 +45,14 @@ func (k *killer) watch(ctx context.Context) func(simulate.Progress) {
 		if k.busy || k.err != nil || len(k.kills) == k.planned {
 			return
 		}
-		struck[p.Phase], k.busy = true, true
-		k.wg.Go(func() { k.strike(ctx, p.Phase) })
+		killedIn[p.Phase], k.busy = true, true
+		k.wg.Go(func() { k.killAndRecord(ctx, p.Phase) })
 	}
 }
 
-// strike kills the leader, waits for the next one, and starts the node again.
-func (k *killer) strike(ctx context.Context, phase string) {
-	done, err := k.once(ctx, phase)
+// killAndRecord kills the leader, waits for the next one, and starts the node again.
+func (k *killer) killAndRecord(ctx context.Context, phase string) {
+	done, err := k.killLeader(ctx, phase)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.busy = false
@@ -63,19 +63,19 @@ func (k *killer) strike(ctx context.Context, phase string) {
 	k.kills = append(k.kills, done)
 }
 
-func (k *killer) once(ctx context.Context, phase string) (kill, error) {
+func (k *killer) killLeader(ctx context.Context, phase string) (kill, error) {
 	leader, err := k.region.Leader(ctx)
 	if err != nil {
 		return kill{}, err
 	}
-	began := time.Now()
+	start := time.Now()
 	if err := leader.Kill(); err != nil {
 		return kill{}, err
 	}
 	if _, err := k.region.Leader(ctx); err != nil {
 		return kill{}, err
 	}
-	gap := time.Since(began)
+	gap := time.Since(start)
 	if err := leader.Start(); err != nil {
 		return kill{}, err
 	}

@@ -55,7 +55,7 @@ func main() {
 
 // run does all dialects, one after the other, each in an organization of its own.
 func run(ctx context.Context, s settings) (err error) {
-	dialects, err := s.chosen()
+	dialects, err := s.selectedDialects()
 	if err != nil {
 		return err
 	}
@@ -78,43 +78,43 @@ func run(ctx context.Context, s settings) (err error) {
 	var rows []row
 	failed := 0
 	for _, d := range dialects {
-		one, err := s.one(ctx, r, d)
+		result, err := s.runDialect(ctx, r, d)
 		if err != nil {
 			return fmt.Errorf("%s: %w", d.Name, err)
 		}
-		rows = append(rows, one)
-		if !one.good(s.kills) {
+		rows = append(rows, result)
+		if !result.passed(s.kills) {
 			failed++
 		}
-		for i, difference := range one.report.Differences {
+		for i, difference := range result.report.Differences {
 			if i == 20 {
-				fmt.Printf("  … and %d more\n", len(one.report.Differences)-i)
+				fmt.Printf("  … and %d more\n", len(result.report.Differences)-i)
 				break
 			}
 			fmt.Printf("  %s %s: %s %s\n", d.Name, difference.Kind, difference.Object, difference.Detail)
 		}
-		fmt.Printf("%-16s %s\n", d.Name, one.verdict(s.kills))
+		fmt.Printf("%-16s %s\n", d.Name, result.verdict(s.kills))
 	}
-	print(rows, s.kills)
+	printTable(rows, s.kills)
 	if failed > 0 {
 		return fmt.Errorf("%d of %d dialects did not end with the directory that they wrote", failed, len(rows))
 	}
 	return nil
 }
 
-func (s *settings) chosen() ([]simulate.Dialect, error) {
+func (s *settings) selectedDialects() ([]simulate.Dialect, error) {
 	if s.dialects == "" {
 		return simulate.Dialects(), nil
 	}
-	var chosen []simulate.Dialect
+	var selected []simulate.Dialect
 	for name := range strings.SplitSeq(s.dialects, ",") {
-		d, ok := simulate.Find(name)
+		d, ok := simulate.FindDialect(name)
 		if !ok {
 			return nil, fmt.Errorf("there is no dialect %q", name)
 		}
-		chosen = append(chosen, d)
+		selected = append(selected, d)
 	}
-	return chosen, nil
+	return selected, nil
 }
 
 // row is one line of the table.
@@ -124,7 +124,7 @@ type row struct {
 	teams  int // that every node derives
 }
 
-func (o *row) good(kills int) bool { return o.report.Equal && len(o.kills) == kills }
+func (o *row) passed(kills int) bool { return o.report.Equal && len(o.kills) == kills }
 
 func (o *row) verdict(kills int) string {
 	switch {
@@ -136,8 +136,8 @@ func (o *row) verdict(kills int) string {
 	return "equal"
 }
 
-// one runs one dialect against a node that does not lead at the start.
-func (s *settings) one(ctx context.Context, r *region.Region, d simulate.Dialect) (row, error) {
+// runDialect runs one dialect against a node that does not lead at the start.
+func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.Dialect) (row, error) {
 	followers, err := r.Followers(ctx)
 	if err != nil {
 		return row{}, err
@@ -149,7 +149,7 @@ func (s *settings) one(ctx context.Context, r *region.Region, d simulate.Dialect
 	killer := newKiller(r, s.kills)
 	report, err := simulate.Run(ctx, simulate.Config{
 		Dialect: d, Base: o.SCIM(followers[0]), Token: seal.NewSecret(o.Token), Users: s.users, Groups: s.groups, Cycles: s.cycles,
-		Seed: s.seed, Concurrency: s.concurrency, Rate: s.rate, Progress: killer.watch(ctx),
+		Seed: s.seed, Concurrency: s.concurrency, Rate: s.rate, Progress: killer.progressFunc(ctx),
 	})
 	if err != nil {
 		return row{}, err
@@ -162,22 +162,22 @@ func (s *settings) one(ctx context.Context, r *region.Region, d simulate.Dialect
 	return row{report, kills, teams}, err
 }
 
-// print prints the table that the documentation shows.
-func print(rows []row, kills int) {
+// printTable prints the table that the documentation shows.
+func printTable(rows []row, kills int) {
 	fmt.Println()
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(w, "dialect\tusers\tgroups\tmemberships\tteams\trequests\tduration\treq/s\tp50\tp99\tmax\tretries\tkills\tlost\tdoubled\tother\tverdict\t")
 	for _, o := range rows {
 		r := o.report
-		other := len(r.Differences) - r.Tell(simulate.Lost, simulate.Doubled)
+		other := len(r.Differences) - r.CountDifferences(simulate.KindLost, simulate.KindDuplicate)
 		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%s\t%.0f\t%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%s\t\n",
 			r.Dialect, r.Users, r.Groups, r.Memberships, o.teams, r.Requests, r.Duration.Round(100*time.Millisecond), r.RequestsPerSecond,
 			r.Latency.P50.Round(10*time.Microsecond), r.Latency.P99.Round(100*time.Microsecond),
-			r.Latency.Max.Round(time.Millisecond), r.Retries, len(o.kills), r.Tell(simulate.Lost), r.Tell(simulate.Doubled), other,
+			r.Latency.Max.Round(time.Millisecond), r.Retries, len(o.kills), r.CountDifferences(simulate.KindLost), r.CountDifferences(simulate.KindDuplicate), other,
 			o.verdict(kills))
 	}
 	_ = w.Flush()
-	names := slices.Collect(func(yield func(string) bool) {
+	lines := slices.Collect(func(yield func(string) bool) {
 		for _, o := range rows {
 			for _, k := range o.kills {
 				if !yield(fmt.Sprintf("%s: %s killed during %s, another node led after %s", o.report.Dialect, k.node, k.phase, k.gap.Round(time.Millisecond))) {
@@ -186,5 +186,5 @@ func print(rows []row, kills int) {
 			}
 		}
 	})
-	fmt.Println("\n" + strings.Join(names, "\n"))
+	fmt.Println("\n" + strings.Join(lines, "\n"))
 }

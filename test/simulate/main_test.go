@@ -23,13 +23,13 @@ func startRegion(t *testing.T) *region.Region {
 	return region.New(t, region.Options{Binary: binary})
 }
 
-// ground is a node and an organization on it, for one run.
-type ground struct {
+// fixture is a node and an organization on it, for one run.
+type fixture struct {
 	node         *region.Node
 	organization region.Organization
 }
 
-func newGround(t *testing.T, r *region.Region, slug string) ground {
+func newFixture(t *testing.T, r *region.Region, slug string) fixture {
 	t.Helper()
 	followers, err := r.Followers(t.Context())
 	if err != nil {
@@ -39,17 +39,17 @@ func newGround(t *testing.T, r *region.Region, slug string) ground {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return ground{followers[0], o}
+	return fixture{followers[0], o}
 }
 
-func (g ground) config(d simulate.Dialect, people, groups int) simulate.Config {
+func (f fixture) config(d simulate.Dialect, users, groups int) simulate.Config {
 	return simulate.Config{
-		Dialect: d, Base: g.organization.SCIM(g.node), Token: seal.NewSecret(g.organization.Token),
-		Users: people, Groups: groups, Cycles: 2, Seed: 1, Concurrency: 8,
+		Dialect: d, Base: f.organization.SCIM(f.node), Token: seal.NewSecret(f.organization.Token),
+		Users: users, Groups: groups, Cycles: 2, Seed: 1, Concurrency: 8,
 	}
 }
 
-func simulated(t *testing.T, c simulate.Config) *simulate.Report {
+func runSimulation(t *testing.T, c simulate.Config) *simulate.Report {
 	t.Helper()
 	report, err := simulate.Run(t.Context(), c)
 	if err != nil {
@@ -75,17 +75,17 @@ func TestSimulate_everyDialect(t *testing.T) {
 	r := startRegion(t)
 	for _, d := range simulate.Dialects() {
 		t.Run(d.Name, func(t *testing.T) {
-			g := newGround(t, r, d.Name)
-			c := g.config(d, 200, 20)
-			report := simulated(t, c)
+			f := newFixture(t, r, d.Name)
+			c := f.config(d, 200, 20)
+			report := runSimulation(t, c)
 			mustBeEqual(t, report)
-			if report.Users < 200 || d.Groups() && (report.Groups < 15 || report.Memberships < 60) || report.Retries > 0 {
+			if report.Users < 200 || d.SupportsGroups() && (report.Groups < 15 || report.Memberships < 60) || report.Retries > 0 {
 				t.Errorf("%d users, %d groups, %d memberships, %d retries", report.Users, report.Groups, report.Memberships, report.Retries)
 			}
 			c.CleanUp, c.Users, c.Groups, c.Cycles = true, 20, 2, 1 // finds what the first run left, and deletes it
-			mustBeEqual(t, simulated(t, c))
+			mustBeEqual(t, runSimulation(t, c))
 			for _, path := range []string{"/Users", "/Groups"} {
-				if n := total(t, r, g, path); n != 0 {
+				if n := countResources(t, r, f, path); n != 0 {
 					t.Errorf("%d of %s are left", n, path)
 				}
 			}
@@ -95,14 +95,14 @@ func TestSimulate_everyDialect(t *testing.T) {
 
 // Connections that break after the server did its work, refusals that ask for patience, and errors: the provider finds out
 // what became of its request as it always does, and nothing is lost or doubled.
-func TestSimulate_brokenNetwork(t *testing.T) {
+func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 	r := startRegion(t)
 	for _, d := range simulate.Dialects() {
 		t.Run(d.Name, func(t *testing.T) {
-			g := newGround(t, r, d.Name)
-			c := g.config(d, 60, 8)
-			c.Base, c.MaxWait = between(t, r, g, breaking()), 20*time.Millisecond
-			report := simulated(t, c)
+			f := newFixture(t, r, d.Name)
+			c := f.config(d, 60, 8)
+			c.Base, c.MaxWait = startProxy(t, r, f, unreliableNetwork()), 20*time.Millisecond
+			report := runSimulation(t, c)
 			mustBeEqual(t, report)
 			if report.Retries == 0 {
 				t.Error("nothing broke")
@@ -112,19 +112,19 @@ func TestSimulate_brokenNetwork(t *testing.T) {
 }
 
 // A server that does not do what it says is found out.
-func TestSimulate_noticesDefects(t *testing.T) {
+func TestSimulate_detectsServerDefects(t *testing.T) {
 	r := startRegion(t)
 	for i, defect := range defects() {
 		t.Run(defect.name, func(t *testing.T) {
-			d, ok := simulate.Find(defect.dialect)
+			d, ok := simulate.FindDialect(defect.dialect)
 			if !ok {
 				t.Fatal("no dialect", defect.dialect)
 			}
-			g := newGround(t, r, fmt.Sprintf("defect-%d", i))
-			c := g.config(d, 40, 6)
-			c.Base, c.MaxWait = between(t, r, g, defect.mischief), 20*time.Millisecond
-			report := simulated(t, c)
-			if report.Equal || report.Tell(defect.kind) == 0 {
+			f := newFixture(t, r, fmt.Sprintf("defect-%d", i))
+			c := f.config(d, 40, 6)
+			c.Base, c.MaxWait = startProxy(t, r, f, defect.intercept), 20*time.Millisecond
+			report := runSimulation(t, c)
+			if report.Equal || report.CountDifferences(defect.kind) == 0 {
 				t.Errorf("equal: %t; no difference of kind %q among %v", report.Equal, defect.kind, report.Differences)
 			}
 		})
@@ -132,29 +132,29 @@ func TestSimulate_noticesDefects(t *testing.T) {
 }
 
 // The leader is killed twice while a small directory is written.
-func TestSimulate_leaderKilled(t *testing.T) {
+func TestSimulate_survivesLeaderFailure(t *testing.T) {
 	r := startRegion(t)
 	s := settings{users: 200, groups: 20, cycles: 2, kills: 2, seed: 1, concurrency: 8, rate: 250}
 	for _, name := range []string{"entra", "okta", "authentik"} {
 		t.Run(name, func(t *testing.T) {
-			d, _ := simulate.Find(name)
-			one, err := s.one(t.Context(), r, d)
+			d, _ := simulate.FindDialect(name)
+			result, err := s.runDialect(t.Context(), r, d)
 			if err != nil {
 				t.Fatal(err)
 			}
-			mustBeEqual(t, one.report)
-			if len(one.kills) != s.kills {
-				t.Errorf("the leader was killed %d times", len(one.kills))
+			mustBeEqual(t, result.report)
+			if len(result.kills) != s.kills {
+				t.Errorf("the leader was killed %d times", len(result.kills))
 			}
 		})
 	}
 }
 
-// total is how many resources a list says there are.
-func total(t *testing.T, r *region.Region, g ground, path string) int {
+// countResources is how many resources a list says there are.
+func countResources(t *testing.T, r *region.Region, f fixture, path string) int {
 	t.Helper()
-	url := g.organization.SCIM(g.node) + path + "?count=0"
-	status, raw, err := region.Call(t.Context(), r.Client, http.MethodGet, url, g.organization.Token, "", nil)
+	url := f.organization.SCIM(f.node) + path + "?count=0"
+	status, raw, err := region.Call(t.Context(), r.Client, http.MethodGet, url, f.organization.Token, "", nil)
 	if err != nil || status != http.StatusOK {
 		t.Fatal(status, string(raw), err)
 	}

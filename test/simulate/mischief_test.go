@@ -30,11 +30,11 @@ type reply struct {
 	body   []byte
 }
 
-// mischief answers in the server's place.
-type mischief func(x *exchange) reply
+// interceptor answers in the server's place.
+type interceptor func(x *exchange) reply
 
-// between puts a proxy before an organization's SCIM address and returns the proxy's.
-func between(t *testing.T, r *region.Region, g ground, do mischief) string {
+// startProxy puts a proxy before an organization's SCIM address and returns the proxy's.
+func startProxy(t *testing.T, r *region.Region, f fixture, intercept interceptor) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		body, err := io.ReadAll(req.Body)
@@ -44,35 +44,35 @@ func between(t *testing.T, r *region.Region, g ground, do mischief) string {
 		x := &exchange{request: req, body: body}
 		x.forward = func(method, path string) reply {
 			if method == "" {
-				return send(r.Client, g.node.URL+req.URL.RequestURI(), req, req.Method, body)
+				return send(r.Client, f.node.URL+req.URL.RequestURI(), req, req.Method, body)
 			}
-			return send(r.Client, g.node.URL+path, req, method, nil)
+			return send(r.Client, f.node.URL+path, req, method, nil)
 		}
-		answer := do(x)
-		if answer.status == 0 {
+		resp := intercept(x)
+		if resp.status == 0 {
 			panic(http.ErrAbortHandler)
 		}
-		for name, values := range answer.header {
+		for name, values := range resp.header {
 			w.Header()[name] = values
 		}
 		w.Header().Del("Content-Length")
-		w.WriteHeader(answer.status)
-		_, _ = w.Write(answer.body)
+		w.WriteHeader(resp.status)
+		_, _ = w.Write(resp.body)
 	}))
 	t.Cleanup(server.Close)
-	base, err := url.Parse(g.organization.SCIM(g.node))
+	base, err := url.Parse(f.organization.SCIM(f.node))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return server.URL + base.Path
 }
 
-func send(client *http.Client, address string, like *http.Request, method string, body []byte) reply {
-	req, err := http.NewRequestWithContext(like.Context(), method, address, bytes.NewReader(body))
+func send(client *http.Client, address string, original *http.Request, method string, body []byte) reply {
+	req, err := http.NewRequestWithContext(original.Context(), method, address, bytes.NewReader(body))
 	if err != nil {
 		return reply{}
 	}
-	req.Header = like.Header.Clone()
+	req.Header = original.Header.Clone()
 	req.Header.Del("Accept-Encoding")
 	resp, err := client.Do(req)
 	if err != nil {
@@ -86,13 +86,13 @@ func send(client *http.Client, address string, like *http.Request, method string
 	return reply{resp.StatusCode, resp.Header, raw}
 }
 
-// breaking is a bad network before a good server: every fifth request is done and its answer lost, others never arrive.
-func breaking() mischief {
-	const calm = 12 // the connection test passes; a provider that fails it begins nothing
+// unreliableNetwork is a bad network before a good server: every fifth request is done and its answer lost, others never arrive.
+func unreliableNetwork() interceptor {
+	const reliableRequests = 12 // the connection test passes; a provider that fails it begins nothing
 	var n atomic.Int64
 	return func(x *exchange) reply {
 		switch i := n.Add(1); {
-		case i <= calm:
+		case i <= reliableRequests:
 		case i%5 == 0:
 			x.forward("", "")
 			return reply{}
@@ -113,116 +113,116 @@ func breaking() mischief {
 // defect is a way in which a server may lie.
 type defect struct {
 	name, dialect string
-	mischief      mischief
+	intercept     interceptor
 	kind          string // of a difference that must be found
 }
 
 func defects() []defect {
 	return []defect{
-		{"a deletion is acknowledged and not done", "entra", swallow(is(http.MethodDelete, "/Users/")), simulate.Extra},
-		{"a new member is acknowledged and forgotten", "entra", swallow(says(http.MethodPatch, "/Groups/", `"op":"Add","path":"members"`)), simulate.Lost},
-		{"a member who left stays", "jumpcloud", swallow(says(http.MethodPatch, "/Groups/", `"op":"remove","path":"members"`)), simulate.Extra},
-		{"a change is acknowledged and forgotten", "jumpcloud", swallow(is(http.MethodPatch, "/Users/")), simulate.Differs},
-		{"a deactivation is acknowledged and forgotten", "okta", swallow(says(http.MethodPatch, "/Users/", `"active":false`)), simulate.Differs},
-		{"a new name is acknowledged and forgotten", "jumpcloud", swallow(says(http.MethodPatch, "/Groups/", `"path":"displayName"`)), simulate.Differs},
-		{"a group's members are not stored", "okta-wizard", swallow(is(http.MethodPut, "/Groups/")), simulate.Lost},
-		{"a new user is gone", "google", vanish(is(http.MethodPost, "/Users")), simulate.Lost},
-		{"a new group is gone", "onelogin", vanish(is(http.MethodPost, "/Groups")), simulate.Lost},
-		{"a list has an entry twice", "ping", lists(func(rows []any) []any { return append(rows, rows[0]) }), simulate.Doubled},
-		{"a list lacks an entry", "keycloak", lists(func(rows []any) []any { return rows[1:] }), simulate.Lost},
-		{"names come back altered", "entra", rewrite(func(s string) string { return strings.ReplaceAll(s, `"displayName":"`, `"displayName":"x`) }), simulate.Differs},
-		{"a filter is ignored", "entra", ignoreFilters(), simulate.Answer},
-		{"nothing can be changed", "auth0", refuse(is(http.MethodPut, "/Users/")), simulate.Refused},
-		{"nothing can ever be deleted", "google", failing(is(http.MethodDelete, "/Users/")), simulate.Failed},
+		{"a deletion is acknowledged and not done", "entra", acknowledgeOnly(matches(http.MethodDelete, "/Users/")), simulate.KindExtra},
+		{"a new member is acknowledged and forgotten", "entra", acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"op":"Add","path":"members"`)), simulate.KindLost},
+		{"a member who left stays", "jumpcloud", acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"op":"remove","path":"members"`)), simulate.KindExtra},
+		{"a change is acknowledged and forgotten", "jumpcloud", acknowledgeOnly(matches(http.MethodPatch, "/Users/")), simulate.KindMismatch},
+		{"a deactivation is acknowledged and forgotten", "okta", acknowledgeOnly(matchesBody(http.MethodPatch, "/Users/", `"active":false`)), simulate.KindMismatch},
+		{"a new name is acknowledged and forgotten", "jumpcloud", acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"path":"displayName"`)), simulate.KindMismatch},
+		{"a group's members are not stored", "okta-wizard", acknowledgeOnly(matches(http.MethodPut, "/Groups/")), simulate.KindLost},
+		{"a new user is gone", "google", deleteAfterCreate(matches(http.MethodPost, "/Users")), simulate.KindLost},
+		{"a new group is gone", "onelogin", deleteAfterCreate(matches(http.MethodPost, "/Groups")), simulate.KindLost},
+		{"a list has an entry twice", "ping", alterUserLists(func(rows []any) []any { return append(rows, rows[0]) }), simulate.KindDuplicate},
+		{"a list lacks an entry", "keycloak", alterUserLists(func(rows []any) []any { return rows[1:] }), simulate.KindLost},
+		{"names come back altered", "entra", rewriteBodies(func(s string) string { return strings.ReplaceAll(s, `"displayName":"`, `"displayName":"x`) }), simulate.KindMismatch},
+		{"a filter is ignored", "entra", ignoreFilters(), simulate.KindBadResponse},
+		{"nothing can be changed", "auth0", rejectOnce(matches(http.MethodPut, "/Users/")), simulate.KindRejected},
+		{"nothing can ever be deleted", "google", failAlways(matches(http.MethodDelete, "/Users/")), simulate.KindFailed},
 	}
 }
 
-func is(method, path string) func(*exchange) bool { return says(method, path, "") }
+func matches(method, path string) func(*exchange) bool { return matchesBody(method, path, "") }
 
-func says(method, path, text string) func(*exchange) bool {
+func matchesBody(method, path, text string) func(*exchange) bool {
 	return func(x *exchange) bool {
 		return x.request.Method == method && strings.Contains(x.request.URL.Path, path) && strings.Contains(string(x.body), text)
 	}
 }
 
-// once lets a defect show only the first time that it could.
-func once(which func(*exchange) bool, then func(*exchange) reply) mischief {
+// interceptOnce lets a defect show only the first time that it could.
+func interceptOnce(match func(*exchange) bool, handle func(*exchange) reply) interceptor {
 	var first sync.Once
-	return func(x *exchange) (answer reply) {
-		struck := false
-		if which(x) {
-			first.Do(func() { answer, struck = then(x), true })
+	return func(x *exchange) (resp reply) {
+		handled := false
+		if match(x) {
+			first.Do(func() { resp, handled = handle(x), true })
 		}
-		if !struck {
-			answer = x.forward("", "")
+		if !handled {
+			resp = x.forward("", "")
 		}
-		return answer
+		return resp
 	}
 }
 
-// swallow acknowledges and does nothing.
-func swallow(which func(*exchange) bool) mischief {
+// acknowledgeOnly acknowledges and does nothing.
+func acknowledgeOnly(match func(*exchange) bool) interceptor {
 	return func(x *exchange) reply {
-		if which(x) {
+		if match(x) {
 			return reply{status: http.StatusNoContent}
 		}
 		return x.forward("", "")
 	}
 }
 
-// vanish lets a resource be made, and deletes it behind the provider's back.
-func vanish(which func(*exchange) bool) mischief {
-	return once(which, func(x *exchange) reply {
-		answer := x.forward("", "")
-		var made struct{ ID string }
-		if json.Unmarshal(answer.body, &made) == nil && answer.status == http.StatusCreated {
-			x.forward(http.MethodDelete, x.request.URL.Path+"/"+made.ID)
+// deleteAfterCreate lets a resource be made, and deletes it behind the provider's back.
+func deleteAfterCreate(match func(*exchange) bool) interceptor {
+	return interceptOnce(match, func(x *exchange) reply {
+		resp := x.forward("", "")
+		var created struct{ ID string }
+		if json.Unmarshal(resp.body, &created) == nil && resp.status == http.StatusCreated {
+			x.forward(http.MethodDelete, x.request.URL.Path+"/"+created.ID)
 		}
-		return answer
+		return resp
 	})
 }
 
-func refuse(which func(*exchange) bool) mischief {
-	return once(which, func(*exchange) reply {
+func rejectOnce(match func(*exchange) bool) interceptor {
+	return interceptOnce(match, func(*exchange) reply {
 		return reply{status: http.StatusBadRequest, body: []byte(`{"detail":"no"}`)}
 	})
 }
 
-func failing(which func(*exchange) bool) mischief {
+func failAlways(match func(*exchange) bool) interceptor {
 	return func(x *exchange) reply {
-		if which(x) {
+		if match(x) {
 			return reply{status: http.StatusInternalServerError}
 		}
 		return x.forward("", "")
 	}
 }
 
-// lists alters the pages of the lists of users once there is something in them.
-func lists(alter func([]any) []any) mischief {
+// alterUserLists alters the pages of the lists of users once there is something in them.
+func alterUserLists(alter func([]any) []any) interceptor {
 	return func(x *exchange) reply {
-		answer := x.forward("", "")
+		resp := x.forward("", "")
 		var page map[string]any
-		if !is(http.MethodGet, "/Users")(x) || json.Unmarshal(answer.body, &page) != nil || x.request.URL.Query().Has("filter") {
-			return answer
+		if !matches(http.MethodGet, "/Users")(x) || json.Unmarshal(resp.body, &page) != nil || x.request.URL.Query().Has("filter") {
+			return resp
 		}
 		if rows, _ := page["Resources"].([]any); len(rows) > 1 {
 			page["Resources"] = alter(rows)
-			answer.body, _ = json.Marshal(page)
+			resp.body, _ = json.Marshal(page)
 		}
-		return answer
+		return resp
 	}
 }
 
-func rewrite(alter func(string) string) mischief {
+func rewriteBodies(alter func(string) string) interceptor {
 	return func(x *exchange) reply {
-		answer := x.forward("", "")
-		answer.body = []byte(alter(string(answer.body)))
-		return answer
+		resp := x.forward("", "")
+		resp.body = []byte(alter(string(resp.body)))
+		return resp
 	}
 }
 
 // ignoreFilters answers a look-up with the whole list, as servers do that do not understand the filter.
-func ignoreFilters() mischief {
+func ignoreFilters() interceptor {
 	return func(x *exchange) reply {
 		q := x.request.URL.Query()
 		if strings.HasSuffix(x.request.URL.Path, "/Users") && q.Has("filter") && !strings.Contains(q.Get("filter"), "AzureAD_Test") {

@@ -1,7 +1,7 @@
 package texttest
 
-// Refused is the expected result for an invalid text.
-const Refused = "(refused)"
+// Rejected is the expected result for an invalid text.
+const Rejected = "(refused)"
 
 // Spellings has, for each kind, inputs and their expected results. " | " separates several results of one input; such an input is refused
 // where a single value is expected.
@@ -19,9 +19,9 @@ var Spellings = map[string]map[string]string{
 		"hopper。example": "hopper.example", "": "", "a.example, b.example": "a.example | b.example",
 		"a.example; b.example": "a.example | b.example", "a.example b.example": "a.example | b.example",
 		"a.example\nb.example\n": "a.example | b.example", "\"a.example\", \"b.example\"": "a.example | b.example",
-		"https://a.example/, @b.example": "a.example | b.example", "hopper": Refused, "*.hopper.example": Refused, "hopper..example": Refused,
-		"hopper_it.example": Refused, "-hopper.example": Refused, "Kacme.example": Refused, "xn--a.example": Refused, "Hopper GmbH": Refused,
-		"a.example, b": Refused,
+		"https://a.example/, @b.example": "a.example | b.example", "hopper": Rejected, "*.hopper.example": Rejected, "hopper..example": Rejected,
+		"hopper_it.example": Rejected, "-hopper.example": Rejected, "Kacme.example": Rejected, "xn--a.example": Rejected, "Hopper GmbH": Rejected,
+		"a.example, b": Rejected,
 	},
 	"email": {
 		`"kim@acme.example, ann@acme.example"`: "kim@acme.example | ann@acme.example",
@@ -37,8 +37,8 @@ var Spellings = map[string]map[string]string{
 		"'kim@acme.example'": "kim@acme.example", "": "", "a@x.example, b@x.example": "a@x.example | b@x.example",
 		"a@x.example; b@x.example": "a@x.example | b@x.example", "a@x.example b@x.example": "a@x.example | b@x.example",
 		"a@x.example\nb@x.example": "a@x.example | b@x.example", "Lee, Kim <a@x.example>; Doe, Ann <b@x.example>": "a@x.example | b@x.example",
-		"a@x.example,b@x.example,": "a@x.example | b@x.example", "kim": Refused, "acme.example": Refused, "@acme.example": Refused,
-		"kim@": Refused, "kim@acme": Refused, "kim(at)acme.example": Refused, "a@x.example, b": Refused,
+		"a@x.example,b@x.example,": "a@x.example | b@x.example", "kim": Rejected, "acme.example": Rejected, "@acme.example": Rejected,
+		"kim@": Rejected, "kim@acme": Rejected, "kim(at)acme.example": Rejected, "a@x.example, b": Rejected,
 	},
 	"url": {
 		"https://acme.example/events": "https://acme.example/events", "Https://acme.example/events": "https://acme.example/events",
@@ -53,9 +53,9 @@ var Spellings = map[string]map[string]string{
 		"https://acme.example/events?key=A*b":                 "https://acme.example/events?key=A*b",
 		"https://acme.example/events?next=https://b.example/": "https://acme.example/events?next=https://b.example/",
 		"https://bücher.example/events":                       "https://bücher.example/events", "\ufeffhttps://acme.example/events": "https://acme.example/events",
-		"": "", "https://a.example/x https://b.example/x": Refused, "https://a.example/x, https://b.example/x": Refused,
-		"https://a.example/x,https://b.example/x": Refused, "https://acme.example/*": Refused, "events": Refused, "/events": Refused,
-		"acme/events": Refused, "kim@acme.example": Refused, "https://acme.example/\"events\"": Refused, "our product": Refused,
+		"": "", "https://a.example/x https://b.example/x": Rejected, "https://a.example/x, https://b.example/x": Rejected,
+		"https://a.example/x,https://b.example/x": Rejected, "https://acme.example/*": Rejected, "events": Rejected, "/events": Rejected,
+		"acme/events": Rejected, "kim@acme.example": Rejected, "https://acme.example/\"events\"": Rejected, "our product": Rejected,
 	},
 	"uri": {
 		"https://app.example/cb": "https://app.example/cb", "http://127.0.0.1/cb ": "http://127.0.0.1/cb",
@@ -69,10 +69,10 @@ var Spellings = map[string]map[string]string{
 		"https://app.example": "https://app.example", "https://app.example:443/cb": "https://app.example:443/cb",
 		"https://app.example/cb?a=b&c=*": "https://app.example/cb?a=b&c=*", "https://app.example/a,b": "https://app.example/a,b",
 		"https://app.example/it's": "https://app.example/it's", "https://app.example/%7Bx%7D": "https://app.example/%7Bx%7D", "": "",
-		"https://a.example/cb https://b.example/cb": Refused, "https://a.example/cb, https://b.example/cb": Refused,
-		"https://a.example/cb,https://b.example/cb": Refused, "https://a.example/cb;https://b.example/cb": Refused,
-		"https://a.example/cb\nhttps://b.example/cb": Refused, "https://app.example/*": Refused, "https://*.app.example/cb": Refused,
-		"https://app.example/\"cb\"": Refused, "our application": Refused,
+		"https://a.example/cb https://b.example/cb": Rejected, "https://a.example/cb, https://b.example/cb": Rejected,
+		"https://a.example/cb,https://b.example/cb": Rejected, "https://a.example/cb;https://b.example/cb": Rejected,
+		"https://a.example/cb\nhttps://b.example/cb": Rejected, "https://app.example/*": Rejected, "https://*.app.example/cb": Rejected,
+		"https://app.example/\"cb\"": Rejected, "our application": Rejected,
 	},
 	"name": {
 		"Ops": "Ops", "Ops ": "Ops", " Ops": "Ops", "Ops\n": "Ops", "\tOps": "Ops", "\u00a0Ops\u00a0": "Ops", "Site\u00a0A": "Site A",
@@ -99,7 +99,7 @@ var Spellings = map[string]map[string]string{
 		"'acme'": "acme", "“acme”": "acme", "„acme“": "acme", "«acme»": "acme", "`acme`": "acme", "acme,": "acme", "acme;": "acme",
 		"\ufeffacme": "acme", "acme\u200b": "acme", "acme-1": "acme-1", "Zuse-AG": "zuse-ag", "1-a": "1-a", "Administrator": "administrator",
 		"Owner ": "owner", "\tacme": "acme", "\" acme \"": "acme", "": "", "acme\r\n": "acme", "‘acme’": "acme", "»acme«": "acme",
-		"Zuse Apparatebau": Refused, "acme zuse": Refused, "acme\nzuse": Refused, "a\u00a0b": Refused,
+		"Zuse Apparatebau": Rejected, "acme zuse": Rejected, "acme\nzuse": Rejected, "a\u00a0b": Rejected,
 	},
 	"credential": {
 		"s3cr~t.x": "s3cr~t.x", " s3cr~t.x": "s3cr~t.x", "s3cr~t.x ": "s3cr~t.x", "s3cr~t.x\n": "s3cr~t.x", "s3cr~t.x\r\n": "s3cr~t.x",
@@ -116,17 +116,17 @@ var Spellings = map[string]map[string]string{
 		"TEL:+1-555-010-0199": "+15550100199", "\"+15550100199\"": "+15550100199", "'+15550100199'": "+15550100199",
 		"“+1 555 010 0199”": "+15550100199", "+1 555 0100199": "+15550100199", "+1 5550100199": "+15550100199", "+1/555/0100199": "+15550100199",
 		"\ufeff+15550100199": "+15550100199", "00 1 555 010 0199": "+15550100199", "+44 (0)20 7946 0000": "+442079460000", "": "",
-		"555 010 0199": Refused, "+1 555": Refused, "+0155501001": Refused, "call me": Refused, "+15550100199 x7": Refused,
-		"+1555010019900000": Refused, "030 123456": Refused, "+1 555 010 0199, +1 555 010 0198": Refused,
+		"555 010 0199": Rejected, "+1 555": Rejected, "+0155501001": Rejected, "call me": Rejected, "+15550100199 x7": Rejected,
+		"+1555010019900000": Rejected, "030 123456": Rejected, "+1 555 010 0199, +1 555 010 0198": Rejected,
 	},
 	"since": {
 		"2030-01-31T12:00:00Z": "2030-01-31T12:00:00Z", "2030-01-31T14:00:00+02:00": "2030-01-31T12:00:00Z",
 		" 2030-01-31T12:00:00Z ": "2030-01-31T12:00:00Z", "2030-01-31T12:00": "2030-01-31T12:00:00Z",
 		"2030-01-31T12:00:30": "2030-01-31T12:00:30Z", "2030-01-31 12:00": "2030-01-31T12:00:00Z", "2030-01-31 12:00:00": "2030-01-31T12:00:00Z",
 		"2030-01-31 12:00 UTC": "2030-01-31T12:00:00Z", "2030-01-31 14:00:00+02:00": "2030-01-31T12:00:00Z",
-		"\"2030-01-31 12:00\"": "2030-01-31T12:00:00Z", "2030-01-31\u00a012:00": "2030-01-31T12:00:00Z", "": "", "soon": Refused,
-		"01/02/2030": Refused, "2030": Refused, "2029-02-29": Refused, "31.01.30": Refused, "12:00": Refused, "2030-01-31T25:00:00Z": Refused,
-		"2030-01-31, 2030-02-01": Refused, "2030-01-31": "2030-01-31T00:00:00Z", " 2030-01-31 ": "2030-01-31T00:00:00Z",
+		"\"2030-01-31 12:00\"": "2030-01-31T12:00:00Z", "2030-01-31\u00a012:00": "2030-01-31T12:00:00Z", "": "", "soon": Rejected,
+		"01/02/2030": Rejected, "2030": Rejected, "2029-02-29": Rejected, "31.01.30": Rejected, "12:00": Rejected, "2030-01-31T25:00:00Z": Rejected,
+		"2030-01-31, 2030-02-01": Rejected, "2030-01-31": "2030-01-31T00:00:00Z", " 2030-01-31 ": "2030-01-31T00:00:00Z",
 		"2030-1-31": "2030-01-31T00:00:00Z", "2030/01/31": "2030-01-31T00:00:00Z", "31.01.2030": "2030-01-31T00:00:00Z",
 		"31.1.2030": "2030-01-31T00:00:00Z", "31 Jan 2030": "2030-01-31T00:00:00Z", "31 January 2030": "2030-01-31T00:00:00Z",
 		"Jan 31, 2030": "2030-01-31T00:00:00Z", "January 31, 2030": "2030-01-31T00:00:00Z", "20300131": "2030-01-31T00:00:00Z",
@@ -137,9 +137,9 @@ var Spellings = map[string]map[string]string{
 		" 2030-01-31T12:00:00Z ": "2030-01-31T12:00:00Z", "2030-01-31T12:00": "2030-01-31T12:00:00Z",
 		"2030-01-31T12:00:30": "2030-01-31T12:00:30Z", "2030-01-31 12:00": "2030-01-31T12:00:00Z", "2030-01-31 12:00:00": "2030-01-31T12:00:00Z",
 		"2030-01-31 12:00 UTC": "2030-01-31T12:00:00Z", "2030-01-31 14:00:00+02:00": "2030-01-31T12:00:00Z",
-		"\"2030-01-31 12:00\"": "2030-01-31T12:00:00Z", "2030-01-31\u00a012:00": "2030-01-31T12:00:00Z", "": "", "soon": Refused,
-		"01/02/2030": Refused, "2030": Refused, "2029-02-29": Refused, "31.01.30": Refused, "12:00": Refused, "2030-01-31T25:00:00Z": Refused,
-		"2030-01-31, 2030-02-01": Refused, "2030-01-31": "2030-02-01T00:00:00Z", " 2030-01-31 ": "2030-02-01T00:00:00Z",
+		"\"2030-01-31 12:00\"": "2030-01-31T12:00:00Z", "2030-01-31\u00a012:00": "2030-01-31T12:00:00Z", "": "", "soon": Rejected,
+		"01/02/2030": Rejected, "2030": Rejected, "2029-02-29": Rejected, "31.01.30": Rejected, "12:00": Rejected, "2030-01-31T25:00:00Z": Rejected,
+		"2030-01-31, 2030-02-01": Rejected, "2030-01-31": "2030-02-01T00:00:00Z", " 2030-01-31 ": "2030-02-01T00:00:00Z",
 		"2030-1-31": "2030-02-01T00:00:00Z", "2030/01/31": "2030-02-01T00:00:00Z", "31.01.2030": "2030-02-01T00:00:00Z",
 		"31.1.2030": "2030-02-01T00:00:00Z", "31 Jan 2030": "2030-02-01T00:00:00Z", "31 January 2030": "2030-02-01T00:00:00Z",
 		"Jan 31, 2030": "2030-02-01T00:00:00Z", "January 31, 2030": "2030-02-01T00:00:00Z", "20300131": "2030-02-01T00:00:00Z",
@@ -150,8 +150,8 @@ var Spellings = map[string]map[string]string{
 		"\"#7a1fa2\"": "#7a1fa2", "“#7a1fa2”": "#7a1fa2", "#7a1fa2;": "#7a1fa2", "# 7a1fa2": "#7a1fa2", "0x7A1FA2": "#7a1fa2", "#7a1fa2ff": "#7a1fa2",
 		"#fc0": "#ffcc00", "FC0": "#ffcc00", "#fc0f": "#ffcc00", "rgb(122, 31, 162)": "#7a1fa2", "RGB(122,31,162)": "#7a1fa2",
 		"rgb(122 31 162 / 100%)": "#7a1fa2", "rgba(122, 31, 162, 1);": "#7a1fa2", "122, 31, 162": "#7a1fa2", "RGB 0/8/162": "#0008a2", "Navy": "#000080",
-		"red": "#ff0000", "": "", "#7a1fa": Refused, "#7a1fa280": Refused, "rgba(122, 31, 162, 0.5)": Refused, "rgb(256, 0, 0)": Refused,
-		"#7a1fa2, #000000": Refused, "#7a1fa2;}": Refused, "Pantone 286 C": Refused, "0, 100, 100, 0": Refused, "transparent": Refused,
+		"red": "#ff0000", "": "", "#7a1fa": Rejected, "#7a1fa280": Rejected, "rgba(122, 31, 162, 0.5)": Rejected, "rgb(256, 0, 0)": Rejected,
+		"#7a1fa2, #000000": Rejected, "#7a1fa2;}": Rejected, "Pantone 286 C": Rejected, "0, 100, 100, 0": Rejected, "transparent": Rejected,
 	},
 	"contact": {
 		"https://acme.example/help": "https://acme.example/help", "Https://acme.example/Help": "https://acme.example/Help",
@@ -163,8 +163,8 @@ var Spellings = map[string]map[string]string{
 		"it@acme.example": "mailto:it@acme.example", " it@Acme.example ": "mailto:it@acme.example", "<it@acme.example>": "mailto:it@acme.example",
 		"Help Desk <it@acme.example>": "mailto:it@acme.example", "\"it@acme.example\"": "mailto:it@acme.example", "it@acme.example.": "mailto:it@acme.example",
 		"mailto:it@acme.example": "mailto:it@acme.example", "MAILTO:it@acme.example": "mailto:it@acme.example", "mailto: it@acme.example": "mailto:it@acme.example",
-		"mailto:it@acme.example?subject=Sign-in": "mailto:it@acme.example?subject=Sign-in", "": "", "help": Refused, "/help": Refused, "it@": Refused,
-		"ask the help desk": Refused, "a@acme.example, b@acme.example": Refused, "https://a.example/ https://b.example/": Refused, "javascript:alert(1)": Refused,
+		"mailto:it@acme.example?subject=Sign-in": "mailto:it@acme.example?subject=Sign-in", "": "", "help": Rejected, "/help": Rejected, "it@": Rejected,
+		"ask the help desk": Rejected, "a@acme.example, b@acme.example": Rejected, "https://a.example/ https://b.example/": Rejected, "javascript:alert(1)": Rejected,
 	},
 	"prose": {
 		"Pays people.": "Pays people.", " Pays people.\n": "Pays people.", "One\r\ntwo": "One\ntwo", "\"Quoted\"": "\"Quoted\"",

@@ -79,23 +79,23 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.options.Google {
 		bucket, key = strings.TrimSuffix(r.Host, ".storage.googleapis.com"), strings.TrimPrefix(r.URL.Path, "/")
 	}
-	body, err := payload(r)
+	body, err := readPayload(r)
 	sum := md5.Sum(body)
 	switch checksum := r.Header.Get("Content-Md5"); {
 	case err != nil:
-		fail(w, http.StatusBadRequest, "IncompleteBody")
+		writeError(w, http.StatusBadRequest, "IncompleteBody")
 	case !strings.Contains(r.Header.Get("Authorization"), "Credential="+AccessKey+"/"):
-		fail(w, http.StatusForbidden, "InvalidAccessKeyId")
+		writeError(w, http.StatusForbidden, "InvalidAccessKeyId")
 	case s.Denied.Load():
-		fail(w, http.StatusForbidden, "AccessDenied")
+		writeError(w, http.StatusForbidden, "AccessDenied")
 	case bucket != Bucket:
-		fail(w, http.StatusNotFound, "NoSuchBucket")
+		writeError(w, http.StatusNotFound, "NoSuchBucket")
 	case checksum != "" && checksum != base64.StdEncoding.EncodeToString(sum[:]):
-		fail(w, http.StatusBadRequest, "BadDigest")
+		writeError(w, http.StatusBadRequest, "BadDigest")
 	case checksum == "" && s.options.ObjectLock && r.Method == http.MethodPut:
-		fail(w, http.StatusBadRequest, "InvalidRequest")
+		writeError(w, http.StatusBadRequest, "InvalidRequest")
 	case s.options.Google && r.URL.Query().Has("uploads"):
-		fail(w, http.StatusNotImplemented, "NotImplemented")
+		writeError(w, http.StatusNotImplemented, "NotImplemented")
 	default:
 		s.serve(w, r, key, body)
 	}
@@ -138,15 +138,15 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, key string, body 
 	default:
 		content, ok := s.objects[key]
 		if !ok {
-			fail(w, http.StatusNotFound, "NoSuchKey")
+			writeError(w, http.StatusNotFound, "NoSuchKey")
 			return
 		}
 		http.ServeContent(w, r, "", time.Now(), bytes.NewReader(content))
 	}
 }
 
-// payload reads a request's body, and removes the signed chunks that clients use without TLS.
-func payload(r *http.Request) ([]byte, error) {
+// readPayload reads a request's body, and removes the signed chunks that clients use without TLS.
+func readPayload(r *http.Request) ([]byte, error) {
 	if !strings.HasPrefix(r.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") {
 		return io.ReadAll(r.Body)
 	}
@@ -169,7 +169,7 @@ func payload(r *http.Request) ([]byte, error) {
 	}
 }
 
-func fail(w http.ResponseWriter, status int, code string) {
+func writeError(w http.ResponseWriter, status int, code string) {
 	w.WriteHeader(status)
 	fmt.Fprintf(w, "<Error><Code>%s</Code><Message>refused by the imitation</Message></Error>", code)
 }

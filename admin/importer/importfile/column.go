@@ -12,8 +12,8 @@ import (
 	"domicile/text"
 )
 
-// fallbacks are the headers that other services export. They count only in a table that has none of the field's usual headers.
-var fallbacks = map[string]string{
+// fallbackHeaders are the headers that other services export. They count only in a table that has none of the field's usual headers.
+var fallbackHeaders = map[string]string{
 	"email":       "primaryemailaddress emailaddressrequired",
 	"given_name":  "firstnamerequired",
 	"family_name": "lastnamerequired",
@@ -23,75 +23,75 @@ var fallbacks = map[string]string{
 // stateFields may have several columns. A person is restricted if any of them says so.
 var stateFields = []string{"active", "disabled", "deleted", "email_verified"}
 
-// Column applies the flag --column NAME=HEADER. Without a header it skips the field, or the column, of that name.
-func (o *Options) Column(name, header string) error {
-	field, err := text.Choice(name, Fields())
+// SetColumn applies the flag --column NAME=HEADER. Without a header it skips the field, or the column, of that name.
+func (o *Options) SetColumn(name, header string) error {
+	field, err := text.ParseChoice(name, Fields())
 	if o.Columns == nil {
 		o.Columns = make(map[string]string)
 	}
 	switch {
-	case plain(name) == "" || err != nil && header != "":
+	case normalizeHeader(name) == "" || err != nil && header != "":
 		return errors.New("there is no such field")
 	case header == "":
-		if o.skipped = append(o.skipped, plain(name)); err == nil && o.Columns[field] == "" {
+		if o.skipped = append(o.skipped, normalizeHeader(name)); err == nil && o.Columns[field] == "" {
 			o.Columns[field] = ""
 		}
 	case o.Columns[field] != "" && slices.Contains(stateFields, field):
-		o.further = append(o.further, choice{field, header})
+		o.extraColumns = append(o.extraColumns, columnMapping{field, header})
 	default:
 		o.Columns[field] = header
 	}
 	return nil
 }
 
-// choice is a column that the options name for a field.
-type choice struct{ field, header string }
+// columnMapping is a column that the options name for a field.
+type columnMapping struct{ field, header string }
 
-func (o *Options) choices() (all []choice) {
+func (o *Options) columnMappings() (all []columnMapping) {
 	for field, header := range o.Columns {
 		if header != "" {
-			all = append(all, choice{field, header})
+			all = append(all, columnMapping{field, header})
 		}
 	}
-	slices.SortFunc(all, func(a, b choice) int { return strings.Compare(a.field, b.field) })
-	return append(all, o.further...)
+	slices.SortFunc(all, func(a, b columnMapping) int { return strings.Compare(a.field, b.field) })
+	return append(all, o.extraColumns...)
 }
 
-// usualField returns the field that has a header, as plain returns it, among its usual ones.
-func usualField(word string) string {
-	for field, usual := range fields {
-		if word == plain(field) || slices.Contains(strings.Fields(usual), word) {
+// fieldForHeader returns the field that has a header, as plain returns it, among its usual ones.
+func fieldForHeader(header string) string {
+	for field, aliases := range fieldAliases {
+		if header == normalizeHeader(field) || slices.Contains(strings.Fields(aliases), header) {
 			return field
 		}
 	}
 	return ""
 }
 
-// skips reports whether the options say that a column is not to be read, by its header or by its field.
-func (o *Options) skips(word string) bool {
-	header, chosen := o.Columns[usualField(word)]
-	return chosen && header == "" || slices.Contains(o.skipped, word)
+// skipsColumn reports whether the options say that a column is not to be read, by its header or by its field.
+func (o *Options) skipsColumn(normalized string) bool {
+	header, chosen := o.Columns[fieldForHeader(normalized)]
+	return chosen && header == "" || slices.Contains(o.skipped, normalized)
 }
 
-// columnsOf finds the fields in a header. A column that the options name is read as nothing else.
-func (p *Plan) columnsOf(header []string) (columns map[string][]int, err error) {
+// mapColumns finds the fields in a header. A column that the options name is read as nothing else.
+func (p *Plan) mapColumns(header []string) (columns map[string][]int, err error) {
 	columns = make(map[string][]int)
-	choices, spare := p.options.choices(), make(map[string]int)
+	mappings, fallbacks := p.options.columnMappings(), make(map[string]int)
 	for i, cell := range header {
 		var found []string
-		word := plain(cell)
-		for _, c := range choices {
-			if word != "" && word == plain(c.header) {
-				found = appendNew(found, c.field)
+		normalized := normalizeHeader(cell)
+		for _, c := range mappings {
+			if normalized != "" && normalized == normalizeHeader(c.header) {
+				found = appendUnique(found, c.field)
 			}
 		}
-		if len(found) == 0 && !p.options.skips(word) {
-			for field, headers := range fallbacks {
-				if slices.Contains(strings.Fields(headers), word) {
-					spare[field] = i
+		if len(found) == 0 && !p.options.skipsColumn(normalized) {
+			for field, headers := range fallbackHeaders {
+				if slices.Contains(strings.Fields(headers), normalized) {
+					fallbacks[field] = i
 				}
 			}
-			if field := usualField(word); field != "" && p.options.Columns[field] == "" {
+			if field := fieldForHeader(normalized); field != "" && p.options.Columns[field] == "" {
 				found = append(found, field)
 			}
 		}
@@ -102,7 +102,7 @@ func (p *Plan) columnsOf(header []string) (columns map[string][]int, err error) 
 			columns[field] = append(columns[field], i)
 		}
 	}
-	for field, i := range spare {
+	for field, i := range fallbacks {
 		if _, chosen := p.options.Columns[field]; !chosen && columns[field] == nil {
 			columns[field] = []int{i}
 		}
@@ -110,10 +110,10 @@ func (p *Plan) columnsOf(header []string) (columns map[string][]int, err error) 
 	return columns, err
 }
 
-// checkChosen requires each column that the options name to be in at least one table.
-func (p *Plan) checkChosen() error {
-	for _, c := range p.options.choices() {
-		if !p.headers[plain(c.header)] {
+// checkMappedColumns requires each column that the options name to be in at least one table.
+func (p *Plan) checkMappedColumns() error {
+	for _, c := range p.options.columnMappings() {
+		if !p.headers[normalizeHeader(c.header)] {
 			return fmt.Errorf("--column %s=%s: no table has such a column", c.field, c.header)
 		}
 	}
@@ -123,11 +123,11 @@ func (p *Plan) checkChosen() error {
 // checkHeader requires columns that identify rows, and reports the columns that are not read.
 func (p *Plan) checkHeader(t *table) error {
 	for _, cell := range t.header {
-		p.headers[plain(cell)] = plain(cell) != ""
+		p.headers[normalizeHeader(cell)] = normalizeHeader(cell) != ""
 	}
-	for _, c := range p.options.choices() {
+	for _, c := range p.options.columnMappings() {
 		if !t.has(c.field) {
-			p.leaveOut(Source{Where: t.file}, fmt.Sprintf("there is no column %q for %s", c.header, c.field))
+			p.addNote(Source{Where: t.file}, fmt.Sprintf("there is no column %q for %s", c.header, c.field))
 		}
 	}
 	if !slices.ContainsFunc([]string{"email", "user_name", "team", "teams", "team_id", "team_scim_id", "organization", "organization_id", "issuer"}, t.has) {
@@ -136,20 +136,20 @@ func (p *Plan) checkHeader(t *table) error {
 	if !t.has("organization") && !t.has("organization_id") && !t.has("organization_slug") && p.options.Organization == "" {
 		return errors.New("there is no column organization: give --organization")
 	}
-	var unread []string
+	var ignored []string
 	for i, cell := range t.header {
-		if !t.reads(i) && plain(cell) != "" {
-			unread = append(unread, cell)
+		if !t.isMapped(i) && normalizeHeader(cell) != "" {
+			ignored = append(ignored, cell)
 		}
 	}
-	if len(unread) > 0 {
-		p.leaveOut(Source{Where: t.file}, "columns that are not read: "+strings.Join(unread, ", "))
+	if len(ignored) > 0 {
+		p.addNote(Source{Where: t.file}, "columns that are not read: "+strings.Join(ignored, ", "))
 	}
 	return nil
 }
 
-// survey is what the cells of one column have in common.
-type survey struct {
+// columnStats is what the cells of one column have in common.
+type columnStats struct {
 	first      string // the first cell with a value
 	varied     bool   // there is another value
 	bare       bool   // a value does not start with an apostrophe
@@ -157,14 +157,14 @@ type survey struct {
 	restricted string // the line and value of the first cell that may restrict an account
 }
 
-// survey reads all rows once. It finds the columns whose values are escaped by an apostrophe, and returns an error for a column that is not
+// scanColumns reads all rows once. It finds the columns whose values are escaped by an apostrophe, and returns an error for a column that is not
 // read and may restrict accounts.
-func (p *Plan) survey(t *table, r *csv.Reader) error {
-	columns := make([]survey, len(t.header))
+func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
+	columns := make([]columnStats, len(t.header))
 	t.escaped = make([]bool, len(t.header))
 	for i, header := range t.header {
-		if !t.reads(i) && plain(header) != "" && !p.options.skips(plain(header)) {
-			columns[i].restricts = stateTest(header)
+		if !t.isMapped(i) && normalizeHeader(header) != "" && !p.options.skipsColumn(normalizeHeader(header)) {
+			columns[i].restricts = restrictionMatcher(header)
 		}
 	}
 	for {
@@ -172,40 +172,40 @@ func (p *Plan) survey(t *table, r *csv.Reader) error {
 		if errors.Is(err, io.EOF) {
 			break
 		}
-		if err != nil || t.ignores(cells) { // readRows reports the error.
+		if err != nil || t.shouldSkip(cells) { // readRows reports the error.
 			continue
 		}
 		line, _ := r.FieldPos(0)
-		open := !(&row{table: t, cells: cells}).restricted()
+		active := !(&row{table: t, cells: cells}).isRestricted()
 		for i := range columns {
 			cell := cellAt(cells, i)
-			if columns[i].add(cell); open {
-				columns[i].test(line, cell)
+			if columns[i].add(cell); active {
+				columns[i].checkRestriction(line, cell)
 			}
 		}
 	}
 	var errs []error
 	// Auth0 escapes every string. A single name such as 't Hooft proves nothing unless an address or id is escaped too.
 	escaped := func(i int) bool { return columns[i].first != "" && !columns[i].bare }
-	everywhere := slices.ContainsFunc(slices.Concat(t.columns["email"], t.columns["id"]), escaped)
+	allEscaped := slices.ContainsFunc(slices.Concat(t.columns["email"], t.columns["id"]), escaped)
 	for i, c := range columns {
-		t.escaped[i] = escaped(i) && (everywhere || c.varied)
+		t.escaped[i] = escaped(i) && (allEscaped || c.varied)
 		if c.restricted != "" && c.first != "" {
 			errs = append(errs, fmt.Errorf(`the column %q looks like an account's state (%s), and is not read: map it with --column "%s=%[1]s", `+
-				`or to another of %[4]s, or skip it with --column "%[1]s="`, t.header[i], c.restricted, likelyField(t.header[i]), strings.Join(stateFields, ", ")))
+				`or to another of %[4]s, or skip it with --column "%[1]s="`, t.header[i], c.restricted, suggestField(t.header[i]), strings.Join(stateFields, ", ")))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// test looks at a cell of a row that the columns which are read leave active.
-func (s *survey) test(line int, cell string) {
+// checkRestriction looks at a cell of a row that the columns which are read leave active.
+func (s *columnStats) checkRestriction(line int, cell string) {
 	if s.restricts != nil && s.restricted == "" && s.restricts(strings.TrimPrefix(unescape(cell), "'")) {
-		s.restricted = fmt.Sprintf("line %d has %q", line, directory.Cut(cell, 40))
+		s.restricted = fmt.Sprintf("line %d has %q", line, directory.Truncate(cell, 40))
 	}
 }
 
-func (s *survey) add(cell string) {
+func (s *columnStats) add(cell string) {
 	if unescape(cell) == "" {
 		return
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// outcomeOf describes what becomes of the only row of a table.
-func outcomeOf(options Options, table string) string {
+// importOutcome describes what becomes of the only row of a table.
+func importOutcome(options Options, table string) string {
 	p, err := tryRead(options, table)
 	switch {
 	case err != nil:
@@ -18,21 +18,21 @@ func outcomeOf(options Options, table string) string {
 		return "refused"
 	case len(p.Organizations) == 0:
 		return "skipped"
-	case strings.Contains(requests(p), `"active":false`):
+	case strings.Contains(requestsJSON(p), `"active":false`):
 		return "inactive"
-	case p.Organizations[0].People[0].unverified():
+	case p.Organizations[0].People[0].isUnverified():
 		return "unverified"
 	}
 	return "active"
 }
 
-// wantOutcomes checks tables with an address and further columns, given as "headers=cells".
-func wantOutcomes(t *testing.T, options Options, want map[string][]string) {
+// checkOutcomes checks tables with an address and further columns, given as "headers=cells".
+func checkOutcomes(t *testing.T, options Options, want map[string][]string) {
 	t.Helper()
 	for outcome, cases := range want {
 		for _, c := range cases {
 			headers, cells, _ := strings.Cut(c, "=")
-			if got := outcomeOf(options, "email,"+headers+"\nann@acme.example,"+cells+"\n"); got != outcome {
+			if got := importOutcome(options, "email,"+headers+"\nann@acme.example,"+cells+"\n"); got != outcome {
 				t.Errorf("%s: %s, want %s", c, got, outcome)
 			}
 		}
@@ -44,31 +44,31 @@ func withColumns(t *testing.T, flags ...string) Options {
 	options := acme
 	for _, flag := range flags {
 		name, header, _ := strings.Cut(flag, "=")
-		if err := options.Column(name, header); err != nil {
+		if err := options.SetColumn(name, header); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return options
 }
 
-func TestTable_statesOfDirectoryExportsAreRead(t *testing.T) {
+func TestTable_readsAccountStatesOfDirectoryExports(t *testing.T) {
 	for _, table := range []string{
 		"displayName,mail,id,accountEnabled,state,onPremisesSyncEnabled\nAnn,ann@acme.example,1,False,NO,False\n",
 		"First Name [Required],Email Address [Required],Status [READ ONLY],2sv Enrolled [READ ONLY],New Status [UPLOAD ONLY]\nAnn,ann@acme.example,Suspended,False,\n",
 		"Block credential,DirSyncEnabled,User principal name,Soft deletion time stamp,Password never expires\nTrue,False,ann@acme.example,,True\n",
 	} {
-		if got := outcomeOf(acme, table); got != "inactive" {
+		if got := importOutcome(acme, table); got != "inactive" {
 			t.Errorf("%s: %s", table, got)
 		}
-		open := strings.NewReplacer("1,False", "1,True", "Suspended", "Active", "\nTrue", "\nFalse").Replace(table)
-		if got := outcomeOf(acme, open); got != "active" {
-			t.Errorf("%s: %s", open, got)
+		enabled := strings.NewReplacer("1,False", "1,True", "Suspended", "Active", "\nTrue", "\nFalse").Replace(table)
+		if got := importOutcome(acme, enabled); got != "active" {
+			t.Errorf("%s: %s", enabled, got)
 		}
 	}
 }
 
-func TestTable_unreadStateColumnStopsTheImport(t *testing.T) {
-	wantOutcomes(t, acme, map[string][]string{
+func TestTable_unmappedStateColumnStopsImport(t *testing.T) {
+	checkOutcomes(t, acme, map[string][]string{
 		"stops": {
 			"is_banned=1", "Account Status=on hold", "canLogin=false", "terminated_on=2024-01-05", "valid_until=2020-01-01", "state=suspended",
 			"account_non_locked=false", "Zustand=gesperrt", "is_verified=no", "active,lifecycle=true,DEPROVISIONED",
@@ -83,14 +83,14 @@ func TestTable_unreadStateColumnStopsTheImport(t *testing.T) {
 	if text := fmt.Sprint(err); !strings.Contains(text, `line 3 has "1"`) || !strings.Contains(text, `--column "is_banned="`) {
 		t.Error(err)
 	}
-	wantOutcomes(t, withColumns(t, "is_banned="), map[string][]string{"active": {"is_banned=1"}})
-	wantOutcomes(t, withColumns(t, "active="), map[string][]string{"active": {"status=suspended"}})
-	wantOutcomes(t, withColumns(t, "disabled=is_banned"), map[string][]string{"inactive": {"is_banned=1"}, "stops": {"is_banned,locked=0,1"}})
-	wantOutcomes(t, withColumns(t, "disabled=is_banned", "disabled=locked"), map[string][]string{"inactive": {"is_banned,locked=0,1", "is_banned,locked=1,0"}})
+	checkOutcomes(t, withColumns(t, "is_banned="), map[string][]string{"active": {"is_banned=1"}})
+	checkOutcomes(t, withColumns(t, "active="), map[string][]string{"active": {"status=suspended"}})
+	checkOutcomes(t, withColumns(t, "disabled=is_banned"), map[string][]string{"inactive": {"is_banned=1"}, "stops": {"is_banned,locked=0,1"}})
+	checkOutcomes(t, withColumns(t, "disabled=is_banned", "disabled=locked"), map[string][]string{"inactive": {"is_banned,locked=0,1", "is_banned,locked=1,0"}})
 }
 
 func TestTable_flagsAreBooleansOrTimes(t *testing.T) {
-	wantOutcomes(t, acme, map[string][]string{
+	checkOutcomes(t, acme, map[string][]string{
 		"active": {
 			"deleted_at=0000-00-00 00:00:00", "deleted_at=null", "deleted_at=0001-01-01T00:00:00Z", "deleted_at=0001-01-01 00:00:00 +0000 UTC",
 			"deleted_at=1/1/0001 12:00:00 AM", "disabled=ONWAAR", "disabled=None", "disabled=-",
@@ -101,45 +101,45 @@ func TestTable_flagsAreBooleansOrTimes(t *testing.T) {
 	})
 }
 
-func TestTable_oktaStates(t *testing.T) {
-	wantOutcomes(t, acme, map[string][]string{
+func TestTable_readsOktaStates(t *testing.T) {
+	checkOutcomes(t, acme, map[string][]string{
 		"active":   {"status=ACTIVE", "status=PASSWORD_EXPIRED", "status=RECOVERY", "status=Password reset"},
 		"inactive": {"status=DEPROVISIONED", "status=SUSPENDED", "status=LOCKED_OUT", "status=STAGED", "status=PROVISIONED", "status=Pending user action"},
 	})
 }
 
-func TestTable_unverifiedAddresses(t *testing.T) {
-	wantOutcomes(t, acme, map[string][]string{
+func TestTable_detectsUnverifiedEmails(t *testing.T) {
+	checkOutcomes(t, acme, map[string][]string{
 		"unverified": {"email_verified=false", "email_verified_at=", "verified_email_addresses=other@acme.example", "unverified_email_addresses=x@a.example|ANN@acme.example"},
 		"active":     {"email_verified=true", "confirmed_at=2024-01-05", "verified_email_addresses=ann@acme.example", "unverified_email_addresses=x@a.example"},
 		"refused":    {"email_verified=perhaps"},
 	})
-	wantOutcomes(t, Options{Organization: "acme", TrustEmails: true}, map[string][]string{"active": {"email_verified=false"}})
+	checkOutcomes(t, Options{Organization: "acme", TrustEmails: true}, map[string][]string{"active": {"email_verified=false"}})
 }
 
-func TestTable_apostropheOfAWholeColumnIsRemoved(t *testing.T) {
+func TestTable_stripsApostropheFromEscapedColumns(t *testing.T) {
 	const plain = "user_id,email,family_name\nauth0|1,ann@acme.example,Lee\nauth0|2,gerard@acme.example,'t Hooft\n"
 	const escaped = "user_id,email,family_name\n\"'auth0|1\",\"'ann@acme.example\",\"'Lee\"\n\"'auth0|2\",\"'gerard@acme.example\",\"''t Hooft\"\n"
-	want := requests(read(t, acme, plain))
-	if got := requests(read(t, acme, escaped)); got != want || !strings.Contains(want, `"'t Hooft"`) {
+	want := requestsJSON(mustRead(t, acme, plain))
+	if got := requestsJSON(mustRead(t, acme, escaped)); got != want || !strings.Contains(want, `"'t Hooft"`) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
-	if alone := requests(read(t, acme, "email,family_name\ngerard@acme.example,'t Hooft\n")); !strings.Contains(alone, `"'t Hooft"`) {
-		t.Error(alone)
+	if single := requestsJSON(mustRead(t, acme, "email,family_name\ngerard@acme.example,'t Hooft\n")); !strings.Contains(single, `"'t Hooft"`) {
+		t.Error(single)
 	}
 }
 
-func TestList_arrays(t *testing.T) {
+func TestParseList_acceptsArrays(t *testing.T) {
 	for cell, want := range map[string][]string{
 		`{NULL}`: nil, `{}`: nil, `[null]`: nil, `null`: nil, `{"NULL",A}`: {"NULL", "A"}, `{Sales,EMEA|North}`: {"Sales", "EMEA|North"},
 		`{"The \"A\" team","a,b","c\\d"}`: {`The "A" team`, "a,b", `c\d`}, `{{A,B},{C,NULL}}`: {"A", "B", "C"},
 		`["A;B","C \"D\""]`: {"A;B", `C "D"`}, `['A', 'B']`: {"A", "B"}, `A,B;C`: {"A,B", "C"},
 	} {
-		if got := list(cell); !slices.Equal(got, want) {
+		if got := parseList(cell); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", cell, got, want)
 		}
 	}
-	wantOutcomes(t, acme, map[string][]string{"refused": {"groups=System.Object[]", "roles=System.String[]", "team=[object Object]"}})
+	checkOutcomes(t, acme, map[string][]string{"refused": {"groups=System.Object[]", "roles=System.String[]", "team=[object Object]"}})
 }
 
 // FuzzList checks that names survive PostgreSQL's quoting, and that no cell yields an empty name.
@@ -148,30 +148,30 @@ func FuzzList(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, cell string) {
-		if slices.Contains(list(cell), "") {
+		if slices.Contains(parseList(cell), "") {
 			t.Errorf("%q has an empty name", cell)
 		}
 		cell = strings.ToValidUTF8(cell, "")
 		quoted := `{"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(cell) + `"}`
-		if got := postgresArray(quoted); !slices.Contains(got, cell) {
+		if got := parsePostgresArray(quoted); !slices.Contains(got, cell) {
 			t.Errorf("%s: %q", quoted, got)
 		}
 	})
 }
 
-func TestTable_clerkExport(t *testing.T) {
-	p := read(t, acme, "id,first_name,username,primary_email_address,verified_email_addresses,unverified_email_addresses,unverified_phone_numbers\n"+
+func TestTable_readsClerkExport(t *testing.T) {
+	p := mustRead(t, acme, "id,first_name,username,primary_email_address,verified_email_addresses,unverified_email_addresses,unverified_phone_numbers\n"+
 		"user_1,Ann,ann,ann@acme.example,ann@acme.example,old@acme.example,+15550100\nuser_2,Bob,bob,bob@acme.example,,bob@acme.example,\n")
 	people := p.Organizations[0].People
-	if len(people) != 2 || people[0].name != "ann@acme.example" || people[0].unverified() || !people[1].unverified() {
-		t.Error(requests(p))
+	if len(people) != 2 || people[0].name != "ann@acme.example" || people[0].isUnverified() || !people[1].isUnverified() {
+		t.Error(requestsJSON(p))
 	}
-	if both := read(t, acme, "email,primary_email_address\na@a.example,b@a.example\n"); both.Organizations[0].People[0].name != "a@a.example" {
-		t.Error(requests(both))
+	if both := mustRead(t, acme, "email,primary_email_address\na@a.example,b@a.example\n"); both.Organizations[0].People[0].name != "a@a.example" {
+		t.Error(requestsJSON(both))
 	}
 }
 
-func TestRead_otherJSONIsNotSCIM(t *testing.T) {
+func TestRead_rejectsNonSCIMJSON(t *testing.T) {
 	for _, content := range []string{
 		`[{"id":"1","username":"ann@acme.example","enabled":false}]`, `[{"id":"1","username":"ann@acme.example"}]`,
 		`[{"id":"1","displayName":"Ann","mail":"ann@acme.example","accountEnabled":false}]`, `{"totalResults":1,"users":[{"id":"1"}]}`,
@@ -180,14 +180,14 @@ func TestRead_otherJSONIsNotSCIM(t *testing.T) {
 			t.Errorf("%s: %v", content, err)
 		}
 	}
-	p := read(t, acme, `{"Resources":[{"id":"1","username":"a","enabled":false},{"id":"2","username":"b","enabled":true}]}`,
+	p := mustRead(t, acme, `{"Resources":[{"id":"1","username":"a","enabled":false},{"id":"2","username":"b","enabled":true}]}`,
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"id":"3","UserName":"c","shoe":4}`, `{"totalResults":0}`)
 	if findings, _ := json.Marshal(p.Findings); len(p.Organizations[0].People) != 2 || !strings.Contains(string(findings), "enabled") {
-		t.Errorf("%s\n%s", requests(p), findings)
+		t.Errorf("%s\n%s", requestsJSON(p), findings)
 	}
 }
 
-func TestTable_suggestedMappingKeepsTheMeaning(t *testing.T) {
+func TestTable_suggestsMappingWithSameMeaning(t *testing.T) {
 	for column, field := range map[string]string{"is_banned": "disabled", "account_non_locked": "active", "canLogin": "active", "is_verified": "email_verified"} {
 		_, err := tryRead(acme, "email,"+column+"\na@a.example,0\nb@a.example,1\n")
 		if want := fmt.Sprintf(`map it with --column "%s=%s"`, field, column); !strings.Contains(fmt.Sprint(err), want) {

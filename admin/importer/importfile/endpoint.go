@@ -11,32 +11,32 @@ import (
 	"domicile/text"
 )
 
-// SCIMPath reads the base path of a SCIM endpoint, also from its whole address. Empty stays empty.
-func SCIMPath(given string) (string, error) {
-	path, err := text.URI(given)
+// ParseSCIMPath reads the base path of a SCIM endpoint, also from its whole address. Empty stays empty.
+func ParseSCIMPath(input string) (string, error) {
+	path, err := text.ParseURI(input)
 	if path == "" || err != nil {
 		return "", err
 	}
-	if _, rest, whole := strings.Cut(path, "://"); whole {
+	if _, rest, isURL := strings.Cut(path, "://"); isURL {
 		_, path, _ = strings.Cut(rest, "/")
 	}
 	path, _, _ = strings.Cut(path, "?")
 	path = "/" + strings.Trim(path, "/")
-	if wrong, ok := errors.AsType[*directory.Error](directory.ValidateSCIMPath(path)); ok {
-		return "", errors.New(wrong.Detail)
+	if invalid, ok := errors.AsType[*directory.Error](directory.ValidateSCIMPath(path)); ok {
+		return "", errors.New(invalid.Detail)
 	}
 	return path, nil
 }
 
-// TokenHash reads a SHA-256 as databases and sha256sum print it, and returns it in hex. Empty stays empty. The error never repeats it.
-func TokenHash(given string) (string, error) {
-	words := strings.Fields(given)
-	if len(words) == 0 {
+// ParseTokenHash reads a SHA-256 as databases and sha256sum print it, and returns it in hex. Empty stays empty. The error never repeats it.
+func ParseTokenHash(input string) (string, error) {
+	parts := strings.Fields(input)
+	if len(parts) == 0 {
 		return "", nil
 	}
-	word := strings.TrimPrefix(strings.TrimPrefix(words[0], "sha256:"), `\x`)
+	encoded := strings.TrimPrefix(strings.TrimPrefix(parts[0], "sha256:"), `\x`)
 	for _, decode := range []func(string) ([]byte, error){hex.DecodeString, base64.RawStdEncoding.DecodeString, base64.RawURLEncoding.DecodeString} {
-		if hash, err := decode(strings.TrimRight(word, "=")); err == nil && len(hash) == sha256.Size {
+		if hash, err := decode(strings.TrimRight(encoded, "=")); err == nil && len(hash) == sha256.Size {
 			return hex.EncodeToString(hash), nil
 		}
 	}

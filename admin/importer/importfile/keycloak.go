@@ -96,52 +96,52 @@ func (k *keycloak) read(name string, document json.RawMessage) error {
 // addTo adds the chosen realm. If there are several, that is never master, which has Keycloak's own administrators.
 func (k keycloak) addTo(p *Plan) error {
 	names := slices.Sorted(maps.Keys(k))
-	meant := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+	selected := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return p.options.Realm != "" && name != p.options.Realm || p.options.Realm == "" && name == "master" && len(names) > 1
 	})
 	switch {
 	case len(names) == 0:
 		return nil
-	case len(meant) != 1:
+	case len(selected) != 1:
 		return fmt.Errorf("the export has the realms %s: choose one with --realm", strings.Join(names, ", "))
-	case k[meant[0]].Enabled != nil && !*k[meant[0]].Enabled:
-		return fmt.Errorf(`realm %s is disabled, so nobody could sign in: to import it, set its "enabled" to true in the file`, meant[0])
-	case len(k[meant[0]].Organizations) == 0 && p.options.Organization == "":
-		return fmt.Errorf("realm %s has no organizations: say with --organization where its people go", meant[0])
+	case k[selected[0]].Enabled != nil && !*k[selected[0]].Enabled:
+		return fmt.Errorf(`realm %s is disabled, so nobody could sign in: to import it, set its "enabled" to true in the file`, selected[0])
+	case len(k[selected[0]].Organizations) == 0 && p.options.Organization == "":
+		return fmt.Errorf("realm %s has no organizations: say with --organization where its people go", selected[0])
 	}
-	m := realmMove{
-		Plan: p, realm: k[meant[0]], memberships: make(map[string][]membership), accounts: make(map[*Organization]map[string]api.ImportAccount),
-		groups: make(map[string]realmGroup), shown: make(map[groupIn]bool), brokered: make(map[string]bool),
+	m := realmImport{
+		Plan: p, realm: k[selected[0]], memberships: make(map[string][]orgMembership), accounts: make(map[*Organization]map[string]api.ImportAccount),
+		groups: make(map[string]realmGroup), attributed: make(map[orgGroup]bool), brokered: make(map[string]bool),
 	}
 	m.addAll()
 	return nil
 }
 
-// realmMove adds one realm to a plan.
-type realmMove struct {
+// realmImport adds one realm to a plan.
+type realmImport struct {
 	*Plan
 	*realm
-	memberships map[string][]membership                        // by user name
+	memberships map[string][]orgMembership                     // by user name
 	accounts    map[*Organization]map[string]api.ImportAccount // without a subject, by the provider's alias
 	groups      map[string]realmGroup                          // of the realm, by path; the name is that of the team
-	shown       map[groupIn]bool                               // realm groups with a member who is in that organization only
+	attributed  map[orgGroup]bool                              // realm groups with a member who is in that organization only
 	brokered    map[string]bool                                // the aliases of providers that are not social ones
 }
 
-// groupIn is a realm group, by its path, in one organization.
-type groupIn struct {
+// orgGroup is a realm group, by its path, in one organization.
+type orgGroup struct {
 	path string
-	in   *Organization
+	org  *Organization
 }
 
-// membership is a user's place in an organization, and in its own groups.
-type membership struct {
-	in     *Organization
-	places []api.ImportPlace
+// orgMembership is a user's place in an organization, and in its own groups.
+type orgMembership struct {
+	org   *Organization
+	teams []api.ImportPlace
 }
 
-func (m *realmMove) addAll() {
-	all := flatten(m.Groups, "")
+func (m *realmImport) addAll() {
+	all := flattenGroups(m.Groups, "")
 	for _, group := range all {
 		m.groups[group.Path] = group
 		m.noteRoles(group)
@@ -150,64 +150,64 @@ func (m *realmMove) addAll() {
 	for i := range m.realm.Organizations {
 		org := &m.realm.Organizations[i]
 		o := m.addOrganization(org)
-		for _, link := range org.links() {
+		for _, link := range org.providerLinks() {
 			if first, shared := owners[link.Alias]; !shared {
 				owners[link.Alias] = providerOwner{o, org}
-			} else if first.in != o {
-				m.leaveOut(Source{m.file, link.Alias}, fmt.Sprintf("a provider serves one organization here, %s: create another connection for %s", first.in.What, o.What))
+			} else if first.target != o {
+				m.addNote(Source{m.file, link.Alias}, fmt.Sprintf("a provider serves one organization here, %s: create another connection for %s", first.target.What, o.What))
 			}
 		}
 	}
-	usual, err := m.usual()
+	defaultOrg, err := m.defaultOrganization()
 	for i := range m.IdentityProviders {
 		provider := &m.IdentityProviders[i]
-		m.addProvider(provider, cmp.Or(owners[provider.Alias], providerOwner{usual, new(realmOrganization)}))
+		m.addProvider(provider, cmp.Or(owners[provider.Alias], providerOwner{defaultOrg, new(realmOrganization)}))
 	}
 	if len(m.realm.Organizations) == 0 { // Otherwise the groups may be those of other customers.
 		for _, group := range all {
-			m.addGroup(usual, group)
+			m.addGroup(defaultOrg, group)
 		}
 	}
-	membershipsOf := func(user *realmUser) []membership {
-		if in := m.memberships[strings.ToLower(user.Username)]; len(in) > 0 || usual == nil {
-			return in
+	membershipsOf := func(user *realmUser) []orgMembership {
+		if memberships := m.memberships[strings.ToLower(user.Username)]; len(memberships) > 0 || defaultOrg == nil {
+			return memberships
 		}
-		return []membership{{in: usual}}
+		return []orgMembership{{org: defaultOrg}}
 	}
 	for _, user := range m.Users {
-		if in := membershipsOf(user); len(in) == 1 {
+		if memberships := membershipsOf(user); len(memberships) == 1 {
 			for _, path := range user.Groups {
-				m.shown[groupIn{groupPath(path), in[0].in}] = true
+				m.attributed[orgGroup{groupPath(path), memberships[0].org}] = true
 			}
 		}
 	}
 	for _, user := range m.Users {
-		switch at, in := (Source{user.where, user.Username}), membershipsOf(user); {
+		switch source, memberships := (Source{user.where, user.Username}), membershipsOf(user); {
 		case user.ServiceAccountClientID != "":
-			m.leaveOut(at, "service accounts do not come: give programs an API key")
+			m.addNote(source, "service accounts do not come: give programs an API key")
 		case user.FederationLink != "" && !m.options.LDAPUsers:
-			m.leaveOut(at, "users of LDAP or another user storage are not imported, because it could no longer end their access: "+
+			m.addNote(source, "users of LDAP or another user storage are not imported, because it could no longer end their access: "+
 				"provision them by SCIM, or import with --ldap-users")
-		case len(in) == 0:
-			m.refuse(at, err)
+		case len(memberships) == 0:
+			m.reject(source, err)
 		default:
-			m.addUser(at, user, in)
+			m.addUser(source, user, memberships)
 		}
 	}
 	m.noteMissingMembers()
-	m.tellRest()
+	m.noteOmissions()
 }
 
 func groupPath(path string) string { return "/" + strings.TrimPrefix(path, "/") }
 
-func (m *realmMove) noteRoles(group realmGroup) {
-	if slices.ContainsFunc(group.RealmRoles, isOwnRole) || len(group.ClientRoles) > 0 {
-		m.leaveOut(Source{m.file, group.Name}, "the roles of a group are not imported: give them by a table with the columns id, email and role")
+func (m *realmImport) noteRoles(group realmGroup) {
+	if slices.ContainsFunc(group.RealmRoles, isCustomRole) || len(group.ClientRoles) > 0 {
+		m.addNote(Source{m.file, group.Name}, "the roles of a group are not imported: give them by a table with the columns id, email and role")
 	}
 }
 
 // noteMissingMembers reports the members of organizations who are not among the users.
-func (m *realmMove) noteMissingMembers() {
+func (m *realmImport) noteMissingMembers() {
 	users := make(map[string]bool, len(m.Users))
 	for _, user := range m.Users {
 		users[strings.ToLower(user.Username)] = true
@@ -215,68 +215,68 @@ func (m *realmMove) noteMissingMembers() {
 	for _, org := range m.realm.Organizations {
 		for _, member := range org.Members {
 			if !users[strings.ToLower(member.Username)] {
-				m.leaveOut(Source{m.file, member.Username}, "a member of an organization is in no users file: import all files of the export together")
+				m.addNote(Source{m.file, member.Username}, "a member of an organization is in no users file: import all files of the export together")
 			}
 		}
 	}
 }
 
-// tellRest reports what else the realm has, or lacks.
-func (m *realmMove) tellRest() {
-	at := Source{m.file, m.Realm}
+// noteOmissions reports what else the realm has, or lacks.
+func (m *realmImport) noteOmissions() {
+	source := Source{m.file, m.Realm}
 	if !slices.ContainsFunc(m.Users, func(u *realmUser) bool { return u.ServiceAccountClientID == "" }) {
-		m.leaveOut(at, "the export has no users: the admin console leaves them out, kc.sh export does not")
+		m.addNote(source, "the export has no users: the admin console leaves them out, kc.sh export does not")
 	}
 	if n := len(m.FederatedUsers); n > 0 {
-		m.leaveOut(at, fmt.Sprintf("%d users of LDAP or another user storage do not come: the export has neither their names nor their addresses", n))
+		m.addNote(source, fmt.Sprintf("%d users of LDAP or another user storage do not come: the export has neither their names nor their addresses", n))
 	}
 	if len(m.Clients) > 0 {
-		m.leaveOut(at, "clients do not come: register your applications with domicile app create")
+		m.addNote(source, "clients do not come: register your applications with domicile app create")
 	}
 }
 
-// flatten lists groups with their subgroups, which are named by their path: Engineering/Backend.
-func flatten(groups []realmGroup, above string) (all []realmGroup) {
+// flattenGroups lists groups with their subgroups, which are named by their path: Engineering/Backend.
+func flattenGroups(groups []realmGroup, prefix string) (all []realmGroup) {
 	for _, group := range groups {
-		group.Name = above + group.Name
+		group.Name = prefix + group.Name
 		group.Path = cmp.Or(group.Path, "/"+group.Name)
-		all = append(append(all, group), flatten(group.SubGroups, group.Name+"/")...)
+		all = append(append(all, group), flattenGroups(group.SubGroups, group.Name+"/")...)
 	}
 	return all
 }
 
-func (m *realmMove) addGroup(o *Organization, group realmGroup) (api.ImportPlace, bool) {
-	team := teamNamed(m.file, group.Name, api.ImportTeam{ReferenceID: group.ID})
-	at, err := o.addTeam(team)
+func (m *realmImport) addGroup(o *Organization, group realmGroup) (api.ImportPlace, bool) {
+	team := newTeam(m.file, group.Name, api.ImportTeam{ReferenceID: group.ID})
+	index, err := o.addTeam(team)
 	if err != nil && !slices.Contains(m.Findings, Finding{team.Source, true, err.Error()}) {
-		m.refuse(team.Source, err)
+		m.reject(team.Source, err)
 	}
-	return api.ImportPlace{Team: at}, err == nil
+	return api.ImportPlace{Team: index}, err == nil
 }
 
-func (m *realmMove) addOrganization(org *realmOrganization) *Organization {
+func (m *realmImport) addOrganization(org *realmOrganization) *Organization {
 	alias := cmp.Or(org.Alias, org.Name)
-	made := &api.ImportOrganizationNew{Slug: cmp.Or(slugOf(alias), slugOf(org.ID)), Name: cmp.Or(org.Name, alias), Suspended: org.Enabled != nil && !*org.Enabled}
+	newOrg := &api.ImportOrganizationNew{Slug: cmp.Or(slugify(alias), slugify(org.ID)), Name: cmp.Or(org.Name, alias), Suspended: org.Enabled != nil && !*org.Enabled}
 	for _, domain := range org.Domains {
-		if name, err := text.Domain(domain.Name); err != nil {
-			m.leaveOut(Source{m.file, alias}, "without a domain: "+err.Error())
+		if name, err := text.ParseDomain(domain.Name); err != nil {
+			m.addNote(Source{m.file, alias}, "without a domain: "+err.Error())
 		} else {
-			made.Domains = appendNew(made.Domains, name)
+			newOrg.Domains = appendUnique(newOrg.Domains, name)
 		}
 	}
-	o := m.organization(m.file, api.ImportOrganization{KnownAs: alias, IgnoreNames: true, ReferenceID: org.ID, New: made})
-	places := make(map[string]api.ImportPlace)
-	for _, group := range flatten(org.Groups, "") {
+	o := m.findOrAddOrganization(m.file, api.ImportOrganization{KnownAs: alias, IgnoreNames: true, ReferenceID: org.ID, New: newOrg})
+	teams := make(map[string]api.ImportPlace)
+	for _, group := range flattenGroups(org.Groups, "") {
 		m.noteRoles(group)
-		if place, ok := m.addGroup(o, group); ok {
-			places[group.ID] = place
+		if team, ok := m.addGroup(o, group); ok {
+			teams[group.ID] = team
 		}
 	}
 	for _, member := range org.Members {
-		next := membership{in: o}
+		next := orgMembership{org: o}
 		for _, id := range member.Groups {
-			if place, ok := places[id]; ok {
-				next.places = append(next.places, place)
+			if team, ok := teams[id]; ok {
+				next.teams = append(next.teams, team)
 			}
 		}
 		name := strings.ToLower(member.Username)
@@ -286,11 +286,11 @@ func (m *realmMove) addOrganization(org *realmOrganization) *Organization {
 }
 
 // addUser adds a user to each of their organizations. They keep their id in the first: in the others they are other people.
-func (m *realmMove) addUser(at Source, user *realmUser, memberships []membership) {
+func (m *realmImport) addUser(source Source, user *realmUser, memberships []orgMembership) {
 	f := profile{givenName: user.FirstName, familyName: user.LastName, locale: user.attribute("locale"), inactive: !user.Enabled}
 	var err error
-	if f.email, err = text.Email(user.Email); err != nil {
-		m.refuse(at, err)
+	if f.email, err = text.ParseEmail(user.Email); err != nil {
+		m.reject(source, err)
 		return
 	}
 	var unverified *bool
@@ -301,7 +301,7 @@ func (m *realmMove) addUser(at Source, user *realmUser, memberships []membership
 		unverified = new(true)
 	}
 	if f.email == "" {
-		if f.email, _ = text.Email(user.Username); f.email != "" { // Keycloak never verifies a user name.
+		if f.email, _ = text.ParseEmail(user.Username); f.email != "" { // Keycloak never verifies a user name.
 			unverified = new(true)
 		}
 	}
@@ -311,44 +311,44 @@ func (m *realmMove) addUser(at Source, user *realmUser, memberships []membership
 	if f.email == "" {
 		f.userName = user.Username
 	}
-	came := false
+	added := false
 	for _, member := range memberships {
-		ids := api.ImportPerson{ReferenceID: user.ID, In: slices.Clone(member.places), ProviderOnly: len(user.Credentials) == 0 || f.email == ""}
-		if ids.EmailUnverified = unverified; !came {
+		ids := api.ImportPerson{ReferenceID: user.ID, In: slices.Clone(member.teams), ProviderOnly: len(user.Credentials) == 0 || f.email == ""}
+		if ids.EmailUnverified = unverified; !added {
 			ids.ID = user.ID
 		}
-		m.addAccounts(&ids, user, member.in)
+		m.addAccounts(&ids, user, member.org)
 		if f.email == "" && len(ids.Accounts) == 0 {
-			m.refuse(at, errors.New("the person has neither an e-mail address nor an account at a provider that comes"))
+			m.reject(source, errors.New("the person has neither an e-mail address nor an account at a provider that comes"))
 			continue
 		}
-		ids.In = append(ids.In, m.placesOf(at, user, member.in)...)
-		if _, err := member.in.addPerson(f.person(at, ids)); err != nil {
-			m.refuse(at, err)
+		ids.In = append(ids.In, m.teamMemberships(source, user, member.org)...)
+		if _, err := member.org.addPerson(f.toPerson(source, ids)); err != nil {
+			m.reject(source, err)
 			continue
 		}
 		if ids.ProviderPending {
-			m.leaveOut(at, "the person's provider is not imported for "+member.in.What+": they can sign in once it has a connection there")
+			m.addNote(source, "the person's provider is not imported for "+member.org.What+": they can sign in once it has a connection there")
 		}
-		if came {
-			m.leaveOut(at, "in a further organization the person has a new sub, and the old one as reference id")
+		if added {
+			m.addNote(source, "in a further organization the person has a new sub, and the old one as reference id")
 		}
-		came = true
+		added = true
 	}
-	if came && user.FederationLink != "" {
-		m.leaveOut(at, "LDAP or the user storage no longer controls the person's access")
+	if added && user.FederationLink != "" {
+		m.addNote(source, "LDAP or the user storage no longer controls the person's access")
 	}
-	if came && len(user.Credentials) > 0 {
-		m.leaveOut(at, "passwords and other credentials do not come: people sign in through their provider, or with a mailed code")
+	if added && len(user.Credentials) > 0 {
+		m.addNote(source, "passwords and other credentials do not come: people sign in through their provider, or with a mailed code")
 	}
-	if came && slices.ContainsFunc(user.RealmRoles, isOwnRole) {
-		m.leaveOut(at, "roles do not come: give them by groups, or by a table with the columns id, email and role")
+	if added && slices.ContainsFunc(user.RealmRoles, isCustomRole) {
+		m.addNote(source, "roles do not come: give them by groups, or by a table with the columns id, email and role")
 	}
 }
 
 // addAccounts adds a user's accounts at the providers of an organization. A user who depends on another provider waits for its connection,
 // because a code by email would bypass it.
-func (m *realmMove) addAccounts(person *api.ImportPerson, user *realmUser, o *Organization) {
+func (m *realmImport) addAccounts(person *api.ImportPerson, user *realmUser, o *Organization) {
 	brokered := false
 	for _, identity := range user.FederatedIdentities {
 		if account, ok := m.accounts[o][identity.IdentityProvider]; ok {
@@ -360,24 +360,24 @@ func (m *realmMove) addAccounts(person *api.ImportPerson, user *realmUser, o *Or
 	person.ProviderPending = person.ProviderOnly && brokered && len(person.Accounts) == 0
 }
 
-func (m *realmMove) placesOf(at Source, user *realmUser, o *Organization) (places []api.ImportPlace) {
+func (m *realmImport) teamMemberships(source Source, user *realmUser, o *Organization) (memberships []api.ImportPlace) {
 	for _, path := range user.Groups {
 		switch group, known := m.groups[groupPath(path)]; {
 		case !known:
-			m.leaveOut(at, fmt.Sprintf("without group %s, which the export does not have", path))
-		case !m.shown[groupIn{groupPath(path), o}]:
-			m.leaveOut(at, fmt.Sprintf("without group %s in %s: the person is in several organizations, and the group may be another one's", path, o.What))
+			m.addNote(source, fmt.Sprintf("without group %s, which the export does not have", path))
+		case !m.attributed[orgGroup{groupPath(path), o}]:
+			m.addNote(source, fmt.Sprintf("without group %s in %s: the person is in several organizations, and the group may be another one's", path, o.What))
 		default:
-			if place, ok := m.addGroup(o, group); ok {
-				places = append(places, place)
+			if membership, ok := m.addGroup(o, group); ok {
+				memberships = append(memberships, membership)
 			}
 		}
 	}
-	return places
+	return memberships
 }
 
-// isOwnRole reports whether a role is not one of Keycloak's default roles.
-func isOwnRole(role string) bool {
+// isCustomRole reports whether a role is not one of Keycloak's default roles.
+func isCustomRole(role string) bool {
 	return !strings.HasPrefix(role, "default-roles-") && role != "offline_access" && role != "uma_authorization"
 }
 

@@ -24,10 +24,10 @@ const createUserStep = "idp-create-user-if-unique"
 // passiveSteps never turn a new user away.
 var passiveSteps = []string{"idp-review-profile", "conditional-user-configured", "idp-add-organization-member"}
 
-// newcomerCondition returns why Keycloak may not have admitted every new user of a provider, or "" if the export shows that it did.
-func (r *realm) newcomerCondition(p *realmProvider) string {
+// admissionRestriction returns why Keycloak may not have admitted every new user of a provider, or "" if the export shows that it did.
+func (r *realm) admissionRestriction(p *realmProvider) string {
 	flow := cmp.Or(p.FirstBrokerLoginFlowAlias, r.FirstBrokerLoginFlow, "first broker login")
-	switch creates, passes := r.runFlow(flow, make(map[string]bool)); {
+	switch creates, passes := r.simulateFlow(flow, make(map[string]bool)); {
 	case strings.EqualFold(p.setting("filteredByClaim"), "true"):
 		return "Keycloak required a claim at every sign-in, which is not checked here: restrict the application at the provider"
 	case p.PostBrokerLoginFlowAlias != "":
@@ -38,9 +38,9 @@ func (r *realm) newcomerCondition(p *realmProvider) string {
 	return ""
 }
 
-// runFlow follows a flow as a new user would. It reports whether the flow creates the user, and whether it has only steps that everybody
+// simulateFlow follows a flow as a new user would. It reports whether the flow creates the user, and whether it has only steps that everybody
 // passes.
-func (r *realm) runFlow(alias string, seen map[string]bool) (creates, passes bool) {
+func (r *realm) simulateFlow(alias string, seen map[string]bool) (creates, passes bool) {
 	i := slices.IndexFunc(r.AuthenticationFlows, func(f realmFlow) bool { return f.Alias == alias })
 	if i < 0 || seen[alias] {
 		return false, false
@@ -49,7 +49,7 @@ func (r *realm) runFlow(alias string, seen map[string]bool) (creates, passes boo
 	for _, step := range r.AuthenticationFlows[i].effectiveSteps() {
 		created, passed := step.Authenticator == createUserStep, step.Authenticator == createUserStep || slices.Contains(passiveSteps, step.Authenticator)
 		if step.FlowAlias != "" {
-			created, passed = r.runFlow(step.FlowAlias, seen)
+			created, passed = r.simulateFlow(step.FlowAlias, seen)
 		}
 		if !passed {
 			return false, false

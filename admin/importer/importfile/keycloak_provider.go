@@ -33,12 +33,12 @@ type realmProviderLink struct {
 
 // providerOwner is the organization that a provider becomes a connection of.
 type providerOwner struct {
-	in  *Organization      // nil if there is none
-	org *realmOrganization // empty for the organization of --organization
+	target *Organization      // nil if there is none
+	org    *realmOrganization // empty for the organization of --organization
 }
 
-// links returns the providers that an organization or one of its domains names.
-func (org *realmOrganization) links() []realmProviderLink {
+// providerLinks returns the providers that an organization or one of its domains names.
+func (org *realmOrganization) providerLinks() []realmProviderLink {
 	links := slices.Clone(org.IdentityProviders)
 	for _, domain := range org.Domains {
 		if domain.IdentityProviderAlias != "" {
@@ -48,8 +48,8 @@ func (org *realmOrganization) links() []realmProviderLink {
 	return links
 }
 
-// joinsManually reports whether new users of a provider did not become members of the organization.
-func (org *realmOrganization) joinsManually(p *realmProvider) bool {
+// hasManualMembership reports whether new users of a provider did not become members of the organization.
+func (org *realmOrganization) hasManualMembership(p *realmProvider) bool {
 	links := slices.Clone(p.OrganizationLinks)
 	for _, link := range org.IdentityProviders {
 		if link.Alias == p.Alias {
@@ -57,7 +57,7 @@ func (org *realmOrganization) joinsManually(p *realmProvider) bool {
 		}
 	}
 	return slices.ContainsFunc(links, func(l realmProviderLink) bool {
-		return !differ(l.OrganizationID, org.ID) && l.AutoMembership != nil && !*l.AutoMembership
+		return !conflicts(l.OrganizationID, org.ID) && l.AutoMembership != nil && !*l.AutoMembership
 	})
 }
 
@@ -65,12 +65,12 @@ func (org *realmOrganization) joinsManually(p *realmProvider) bool {
 func (org *realmOrganization) domainsOf(p *realmProvider) []string {
 	var routed, hosted []string
 	for _, domain := range org.Domains {
-		switch name, err := text.Domain(domain.Name); {
+		switch name, err := text.ParseDomain(domain.Name); {
 		case err != nil:
 		case domain.IdentityProviderAlias == p.Alias && p.Alias != "", domain.IdentityProviderAlias == "" && slices.Contains(p.domains("kc.org.domain"), name):
-			routed = appendNew(routed, name)
+			routed = appendUnique(routed, name)
 		case domain.IdentityProviderAlias == "" && slices.Contains(p.domains("hostedDomain"), name):
-			hosted = appendNew(hosted, name)
+			hosted = appendUnique(hosted, name)
 		}
 	}
 	if len(routed) > 0 {
@@ -81,8 +81,8 @@ func (org *realmOrganization) domainsOf(p *realmProvider) []string {
 
 // domains reads a setting with domains that are separated by commas.
 func (p *realmProvider) domains(setting string) (names []string) {
-	for word := range strings.SplitSeq(p.setting(setting), ",") {
-		if name, err := text.Domain(word); err == nil && name != "" {
+	for item := range strings.SplitSeq(p.setting(setting), ",") {
+		if name, err := text.ParseDomain(item); err == nil && name != "" {
 			names = append(names, name)
 		}
 	}
@@ -127,42 +127,42 @@ func (p *realmProvider) secret() api.Secret {
 // socialProviders are Keycloak's types of providers at which anybody can open an account.
 var socialProviders = strings.Fields("apple bitbucket facebook github gitlab google instagram linkedin linkedin-openid-connect microsoft paypal stackoverflow twitter")
 
-// justInTime reports whether Keycloak made every new user of a provider a member, and notes why not.
-func (m *realmMove) justInTime(p *realmProvider, owner providerOwner, domains []string) bool {
-	condition := m.newcomerCondition(p)
+// allowsJustInTime reports whether Keycloak made every new user of a provider a member, and notes why not.
+func (m *realmImport) allowsJustInTime(p *realmProvider, owner providerOwner, domains []string) bool {
+	condition := m.admissionRestriction(p)
 	switch {
 	case condition != "":
-	case owner.org.joinsManually(p):
+	case owner.org.hasManualMembership(p):
 		condition = "new users did not become members of the organization"
 	case p.ProviderID == "google" && len(domains) == 0:
 		condition = "Keycloak admitted only the hosted domain: give the connection that domain"
 	default:
 		return true
 	}
-	m.leaveOut(Source{m.file, p.Alias}, "a new connection has just_in_time off, because "+condition+"; to turn it on, see domicile connection set")
+	m.addNote(Source{m.file, p.Alias}, "a new connection has just_in_time off, because "+condition+"; to turn it on, see domicile connection set")
 	return false
 }
 
 // addProvider adds an identity provider as a connection.
-func (m *realmMove) addProvider(p *realmProvider, owner providerOwner) {
-	at, o := Source{m.file, p.Alias}, owner.in
+func (m *realmImport) addProvider(p *realmProvider, owner providerOwner) {
+	source, o := Source{m.file, p.Alias}, owner.target
 	workspace := p.ProviderID == "google" && strings.Trim(p.setting("hostedDomain"), "*") != ""
 	m.brokered[p.Alias] = workspace || owner.org.ID+owner.org.Alias+owner.org.Name != "" || !slices.Contains(socialProviders, p.ProviderID)
 	switch {
 	case p.ProviderID == "saml":
-		m.leaveOut(at, "SAML providers do not come: connect the same provider by OpenID Connect")
+		m.addNote(source, "SAML providers do not come: connect the same provider by OpenID Connect")
 		return
 	case p.ProviderID != "oidc" && p.ProviderID != "keycloak-oidc" && !workspace:
-		m.leaveOut(at, fmt.Sprintf("providers of the type %s do not come: only an organization's own OpenID Connect provider does", p.ProviderID))
+		m.addNote(source, fmt.Sprintf("providers of the type %s do not come: only an organization's own OpenID Connect provider does", p.ProviderID))
 		return
 	case o == nil:
-		m.refuse(at, errNoOrganization)
+		m.reject(source, errNoOrganization)
 		return
 	case p.issuer() == "":
-		m.refuse(at, errors.New("the provider names no issuer: enter it in Keycloak, and export again"))
+		m.reject(source, errors.New("the provider names no issuer: enter it in Keycloak, and export again"))
 		return
 	}
-	next := &Connection{at, api.NewConnection{ClientSecret: p.secret(), Enabled: new((p.Enabled == nil || *p.Enabled) && !p.LinkOnly), Registration: api.Registration{
+	next := &Connection{source, api.NewConnection{ClientSecret: p.secret(), Enabled: new((p.Enabled == nil || *p.Enabled) && !p.LinkOnly), Registration: api.Registration{
 		Name: cmp.Or(p.DisplayName, p.Alias), Issuer: p.issuer(), ClientID: p.setting("clientId"), AuthMethod: string(directory.AuthPost), Authoritative: p.TrustEmail,
 	}}}
 	switch method := p.setting("clientAuthMethod"); {
@@ -170,9 +170,9 @@ func (m *realmMove) addProvider(p *realmProvider, owner providerOwner) {
 		next.AuthMethod = string(directory.AuthBasic)
 	case method == string(directory.AuthPrivateKey):
 		next.AuthMethod, next.ClientSecret = method, ""
-		m.leaveOut(at, "Keycloak's key does not come: give the provider the keys that domicile connection get names")
+		m.addNote(source, "Keycloak's key does not come: give the provider the keys that domicile connection get names")
 	case method == "client_secret_jwt":
-		m.leaveOut(at, "client_secret_jwt does not come: let the provider take client_secret_post")
+		m.addNote(source, "client_secret_jwt does not come: let the provider take client_secret_post")
 	}
 	next.Scopes = slices.DeleteFunc(strings.Fields(p.setting("defaultScope")), func(scope string) bool {
 		return scope == "openid" || scope == "profile" || scope == "email"
@@ -181,7 +181,7 @@ func (m *realmMove) addProvider(p *realmProvider, owner providerOwner) {
 		next.Prompt = prompt
 	}
 	next.Domains = owner.org.domainsOf(p)
-	next.JustInTime = m.justInTime(p, owner, next.Domains)
+	next.JustInTime = m.allowsJustInTime(p, owner, next.Domains)
 	o.addConnection(next)
 	if m.accounts[o] == nil {
 		m.accounts[o] = make(map[string]api.ImportAccount)

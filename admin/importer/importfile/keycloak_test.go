@@ -20,17 +20,17 @@ func realmWith(provider, flows string) string {
 	return `{"realm":"a","identityProviders":[{"alias":"p","providerId":"oidc",` + provider + `}],"authenticationFlows":` + flows + `}`
 }
 
-func wantNote(t *testing.T, p *Plan, what, why string) {
+func checkFinding(t *testing.T, p *Plan, name, reason string) {
 	t.Helper()
-	if !slices.ContainsFunc(p.Findings, func(f Finding) bool { return f.What == what && strings.Contains(f.Why, why) }) {
-		t.Errorf("nothing says %q of %s: %+v", why, what, p.Findings)
+	if !slices.ContainsFunc(p.Findings, func(f Finding) bool { return f.What == name && strings.Contains(f.Why, reason) }) {
+		t.Errorf("nothing says %q of %s: %+v", reason, name, p.Findings)
 	}
 }
 
 func TestKeycloak_justInTimeOnlyWithoutConditions(t *testing.T) {
 	const plain = `"config":{"issuer":"https://idp.example","filteredByClaim":"false"}`
 	flows := func(old, next string) string { return strings.Replace(standardFlows, old, next, 1) }
-	if p := read(t, acme, realmWith(plain, standardFlows)); !p.Organizations[0].Connections[0].JustInTime {
+	if p := mustRead(t, acme, realmWith(plain, standardFlows)); !p.Organizations[0].Connections[0].JustInTime {
 		t.Errorf("the standard flow: %+v", p.Findings)
 	}
 	for name, realm := range map[string]string{
@@ -46,17 +46,17 @@ func TestKeycloak_justInTimeOnlyWithoutConditions(t *testing.T) {
 		"manual membership":    realmWith(plain+`,"organizationLinks":[{"autoMembership":false}]`, standardFlows),
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := read(t, acme, realm)
+			p := mustRead(t, acme, realm)
 			if p.Organizations[0].Connections[0].JustInTime {
 				t.Error("just_in_time is on")
 			}
-			wantNote(t, p, "p", "just_in_time off")
+			checkFinding(t, p, "p", "just_in_time off")
 		})
 	}
 }
 
 func TestKeycloak_eachConnectionGetsItsDomains(t *testing.T) {
-	p := read(t, Options{}, `{"realm":"a","identityProviders":[
+	p := mustRead(t, Options{}, `{"realm":"a","identityProviders":[
 		{"alias":"parent","providerId":"oidc","config":{"issuer":"https://a.example"}},
 		{"alias":"child","providerId":"oidc","config":{"issuer":"https://b.example"}},
 		{"alias":"old","providerId":"oidc","config":{"issuer":"https://d.example","kc.org.domain":"D.example"}}],
@@ -72,15 +72,15 @@ func TestKeycloak_eachConnectionGetsItsDomains(t *testing.T) {
 	}
 }
 
-func TestKeycloak_ldapUsersOnlyOnRequest(t *testing.T) {
+func TestKeycloak_importsLDAPUsersOnlyWithOption(t *testing.T) {
 	const realm = `{"realm":"a","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":true,"federationLink":"ldap-1"}]}`
-	p := read(t, acme, realm)
-	if wantNote(t, p, "ann", "--ldap-users"); len(p.Organizations[0].People) != 0 {
-		t.Error(requests(p))
+	p := mustRead(t, acme, realm)
+	if checkFinding(t, p, "ann", "--ldap-users"); len(p.Organizations[0].People) != 0 {
+		t.Error(requestsJSON(p))
 	}
-	p = read(t, Options{Organization: "acme", LDAPUsers: true}, realm)
-	if wantNote(t, p, "ann", "no longer controls"); len(p.Organizations[0].People) != 1 {
-		t.Error(requests(p))
+	p = mustRead(t, Options{Organization: "acme", LDAPUsers: true}, realm)
+	if checkFinding(t, p, "ann", "no longer controls"); len(p.Organizations[0].People) != 1 {
+		t.Error(requestsJSON(p))
 	}
 }
 
@@ -91,62 +91,62 @@ const twoCustomers = `{"realm":"a",
 	"users":[{"id":"1","username":"both","email":"both@a.example","enabled":true,"groups":["/Merger"]},
 		{"id":"2","username":"ann","email":"ann@a.example","enabled":true,"groups":["/Merger"]}]}`
 
-func TestKeycloak_groupsStayWithTheirCustomer(t *testing.T) {
-	p := read(t, acme, twoCustomers)
-	one, two, usual := p.Organizations[0], p.Organizations[1], p.Organizations[2]
-	if len(one.Teams) != 1 || len(one.People[0].In) != 1 || len(two.Teams)+len(usual.Teams) != 0 {
-		t.Error(requests(p))
+func TestKeycloak_doesNotLeakGroupsAcrossOrganizations(t *testing.T) {
+	p := mustRead(t, acme, twoCustomers)
+	one, two, defaultOrg := p.Organizations[0], p.Organizations[1], p.Organizations[2]
+	if len(one.Teams) != 1 || len(one.People[0].In) != 1 || len(two.Teams)+len(defaultOrg.Teams) != 0 {
+		t.Error(requestsJSON(p))
 	}
-	wantNote(t, p, "both", "without group /Merger in two")
+	checkFinding(t, p, "both", "without group /Merger in two")
 }
 
 func TestKeycloak_reportsGroupRolesAndMissingMembers(t *testing.T) {
-	p := read(t, Options{}, twoCustomers)
-	wantNote(t, p, "Merger", "roles of a group")
-	wantNote(t, p, "lost", "in no users file")
+	p := mustRead(t, Options{}, twoCustomers)
+	checkFinding(t, p, "Merger", "roles of a group")
+	checkFinding(t, p, "lost", "in no users file")
 }
 
-func TestKeycloak_disabledRealmStops(t *testing.T) {
+func TestKeycloak_rejectsDisabledRealm(t *testing.T) {
 	if _, err := tryRead(acme, `{"realm":"a","users":[]}`, `{"realm":"a","enabled":false}`); err == nil || !strings.Contains(err.Error(), "disabled") {
 		t.Error(err)
 	}
 }
 
-func TestKeycloak_unverifiedAddressSelectsNoOtherRow(t *testing.T) {
-	p := read(t, acme, "email,role\nann@acme.example,owner\n", `{"realm":"a","users":[
+func TestKeycloak_unverifiedEmailDoesNotMatchOtherRows(t *testing.T) {
+	p := mustRead(t, acme, "email,role\nann@acme.example,owner\n", `{"realm":"a","users":[
 		{"id":"1","username":"mallory","email":"ann@acme.example","emailVerified":false,"enabled":true},
 		{"id":"2","username":"cy@acme.example","emailVerified":true,"enabled":true}]}`)
 	people := p.Organizations[0].People
-	if wantNote(t, p, "mallory", "unverified"); len(people) != 2 || people[0].ReferenceID != "" || !people[1].unverified() {
-		t.Error(requests(p))
+	if checkFinding(t, p, "mallory", "unverified"); len(people) != 2 || people[0].ReferenceID != "" || !people[1].isUnverified() {
+		t.Error(requestsJSON(p))
 	}
 }
 
-func TestKeycloak_providerOnlySurvives(t *testing.T) {
-	p := read(t, acme, "id,email,role\n1,ann@acme.example,admin\n", `{"realm":"a","identityProviders":[
+func TestKeycloak_keepsProviderOnlyWhenMergingRows(t *testing.T) {
+	p := mustRead(t, acme, "id,email,role\n1,ann@acme.example,admin\n", `{"realm":"a","identityProviders":[
 		{"alias":"oidc","providerId":"oidc","config":{"issuer":"https://idp.example"}},{"alias":"saml","providerId":"saml"},{"alias":"hub","providerId":"github"}],
 		"users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":true,"federatedIdentities":[{"identityProvider":"oidc","userId":"s"}]},
 			{"id":"2","username":"bob","email":"bob@acme.example","enabled":true,"federatedIdentities":[{"identityProvider":"saml","userId":"s"}]},
 			{"id":"3","username":"cy","email":"cy@acme.example","enabled":true,"federatedIdentities":[{"identityProvider":"hub","userId":"s"}]}]}`)
 	people := p.Organizations[0].People
 	if ann := people[0]; !ann.ProviderOnly || len(ann.Accounts) != 1 || !people[1].ProviderPending || people[2].ProviderPending {
-		t.Error(requests(p))
+		t.Error(requestsJSON(p))
 	}
 }
 
 func TestKeycloak_tableDoesNotActivateADisabledUser(t *testing.T) {
-	p := read(t, acme, "id,email,role\n1,ann@acme.example,owner\n",
+	p := mustRead(t, acme, "id,email,role\n1,ann@acme.example,owner\n",
 		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
 	if people := p.Organizations[0].People; len(people) != 1 || !strings.Contains(string(people[0].Resource), `"active":false`) {
-		t.Errorf("the requests are %s", requests(p))
+		t.Errorf("the requests are %s", requestsJSON(p))
 	}
 }
 
-func TestKeycloak_disabledUserRestrictsTheRowOfATableAndKeepsItsData(t *testing.T) {
-	p := read(t, acme, "id,email,name\n1,ann@acme.example,Annika\n",
+func TestKeycloak_disabledUserDeactivatesTableRowButKeepsItsData(t *testing.T) {
+	p := mustRead(t, acme, "id,email,name\n1,ann@acme.example,Annika\n",
 		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
 	person := p.Organizations[0].People[0]
 	if resource := string(person.Resource); !strings.Contains(resource, `"active":false`) || !strings.Contains(resource, "Annika") || !person.ProviderOnly {
-		t.Errorf("the requests are %s", requests(p))
+		t.Errorf("the requests are %s", requestsJSON(p))
 	}
 }

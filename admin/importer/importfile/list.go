@@ -7,45 +7,45 @@ import (
 	"domicile/text"
 )
 
-// list reads a cell with several names, which may be an array of PostgreSQL or JSON.
-func list(cell string) (names []string) {
+// parseList reads a cell with several names, which may be an array of PostgreSQL or JSON.
+func parseList(cell string) (names []string) {
 	var elements []string
 	switch first, last := cell[:min(len(cell), 1)], cell[max(len(cell)-1, 0):]; {
 	case strings.EqualFold(cell, "null"):
 	case first == "{" && last == "}":
-		elements = postgresArray(cell)
+		elements = parsePostgresArray(cell)
 	case first == "[" && last == "]":
 		if json.Unmarshal([]byte(cell), &elements) != nil {
-			elements = separated(cell[1 : len(cell)-1])
+			elements = splitCell(cell[1 : len(cell)-1])
 		}
 	default:
-		elements = separated(cell)
+		elements = splitCell(cell)
 	}
 	for _, element := range elements {
-		if name, _ := text.Name(element); name != "" {
+		if name, _ := text.ParseName(element); name != "" {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// separated splits a cell outside of quotation marks. Commas count only if there is no other separator.
-func separated(cell string) (elements []string) {
+// splitCell splits a cell outside of quotation marks. Commas count only if there is no other separator.
+func splitCell(cell string) (elements []string) {
 	separators, quoted := ",", false
 	if strings.ContainsAny(cell, ";|\n") {
 		separators = ";|\n"
 	}
-	begins := 0
+	start := 0
 	for i, r := range cell + separators[:1] {
 		if quoted = quoted != (r == '"'); i == len(cell) || !quoted && strings.ContainsRune(separators, r) {
-			elements, begins = append(elements, cell[begins:i]), i+1
+			elements, start = append(elements, cell[start:i]), i+1
 		}
 	}
 	return elements
 }
 
-// postgresArray returns the elements of an array of any dimension, without those that are NULL.
-func postgresArray(cell string) (elements []string) {
+// parsePostgresArray returns the elements of an array of any dimension, without those that are NULL.
+func parsePostgresArray(cell string) (elements []string) {
 	var element strings.Builder
 	quoted, escaped, literal := false, false, false
 	for _, r := range cell {

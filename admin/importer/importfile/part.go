@@ -10,30 +10,30 @@ import (
 // Part is one request, and the rows that it has. A team or person may be in several.
 type Part struct {
 	api.ImportPart
-	OfTeams  []*Team
-	OfPeople []*Person
+	SourceTeams  []*Team
+	SourcePeople []*Person
 
-	of    *Organization
-	at    map[int]int // where the organization's teams are in this part
-	steps int
-	bytes int
+	org       *Organization
+	teamIndex map[int]int // where the organization's teams are in this part
+	steps     int
+	bytes     int
 }
 
 // Bounds of a part, well below those of the API. One row is added beyond them.
 const (
-	partPeople = 500
-	partSteps  = 1500 // rows and memberships
-	partBytes  = 400 << 10
-	rowPlaces  = 200 // a row with more is repeated
-	rowBytes   = 200 // besides its resource
+	maxPartPeople     = 500
+	maxPartSteps      = 1500 // rows and memberships
+	maxPartBytes      = 400 << 10
+	maxRowMemberships = 200 // a row with more is repeated
+	rowOverheadBytes  = 200 // besides its resource
 )
 
 // Parts yields the requests for an organization's teams and people. Each has all the teams that its rows name, so that a dry run can try it alone.
 func (o *Organization) Parts() iter.Seq[*Part] {
 	return func(yield func(*Part) bool) {
 		p := o.newPart()
-		room := func() bool {
-			if len(p.People) < partPeople && p.steps < partSteps && p.bytes < partBytes {
+		flushIfFull := func() bool {
+			if len(p.People) < maxPartPeople && p.steps < maxPartSteps && p.bytes < maxPartBytes {
 				return true
 			}
 			full := p
@@ -41,23 +41,23 @@ func (o *Organization) Parts() iter.Seq[*Part] {
 			return yield(full)
 		}
 		for i, team := range o.Teams {
-			for places := range portions(team.In) {
-				if !room() {
+			for memberships := range chunkMemberships(team.In) {
+				if !flushIfFull() {
 					return
 				}
-				at, in := p.team(i), p.places(places)
-				p.Teams[at].In = append(p.Teams[at].In, in...)
+				index, added := p.addTeam(i), p.addMemberships(memberships)
+				p.Teams[index].In = append(p.Teams[index].In, added...)
 			}
 		}
 		for _, person := range o.People {
-			for places := range portions(person.In) {
-				if !room() {
+			for memberships := range chunkMemberships(person.In) {
+				if !flushIfFull() {
 					return
 				}
 				row := person.ImportPerson
-				row.In = p.places(places)
-				p.People, p.OfPeople = append(p.People, row), append(p.OfPeople, person)
-				p.steps, p.bytes = p.steps+1, p.bytes+rowBytes+len(row.Resource)+rowBytes*len(row.Accounts)
+				row.In = p.addMemberships(memberships)
+				p.People, p.SourcePeople = append(p.People, row), append(p.SourcePeople, person)
+				p.steps, p.bytes = p.steps+1, p.bytes+rowOverheadBytes+len(row.Resource)+rowOverheadBytes*len(row.Accounts)
 			}
 		}
 		if p.steps > 0 {
@@ -66,35 +66,35 @@ func (o *Organization) Parts() iter.Seq[*Part] {
 	}
 }
 
-// portions yields at least one.
-func portions(places []api.ImportPlace) iter.Seq[[]api.ImportPlace] {
-	if len(places) == 0 {
+// chunkMemberships yields at least one.
+func chunkMemberships(memberships []api.ImportPlace) iter.Seq[[]api.ImportPlace] {
+	if len(memberships) == 0 {
 		return slices.Values([][]api.ImportPlace{nil})
 	}
-	return slices.Chunk(places, rowPlaces)
+	return slices.Chunk(memberships, maxRowMemberships)
 }
 
 func (o *Organization) newPart() *Part {
-	return &Part{ImportPart: api.ImportPart{Organization: o.ImportOrganization}, of: o, at: make(map[int]int)}
+	return &Part{ImportPart: api.ImportPart{Organization: o.ImportOrganization}, org: o, teamIndex: make(map[int]int)}
 }
 
-// team returns the position of one of the organization's teams in the part.
-func (p *Part) team(i int) int {
-	at, there := p.at[i]
-	if !there {
-		team := p.of.Teams[i]
+// addTeam returns the position of one of the organization's teams in the part.
+func (p *Part) addTeam(i int) int {
+	index, ok := p.teamIndex[i]
+	if !ok {
+		team := p.org.Teams[i]
 		row := team.ImportTeam
-		row.In, at = nil, len(p.Teams)
-		p.at[i], p.Teams, p.OfTeams = at, append(p.Teams, row), append(p.OfTeams, team)
-		p.steps, p.bytes = p.steps+1, p.bytes+rowBytes+len(row.Resource)
+		row.In, index = nil, len(p.Teams)
+		p.teamIndex[i], p.Teams, p.SourceTeams = index, append(p.Teams, row), append(p.SourceTeams, team)
+		p.steps, p.bytes = p.steps+1, p.bytes+rowOverheadBytes+len(row.Resource)
 	}
-	return at
+	return index
 }
 
-func (p *Part) places(places []api.ImportPlace) (here []api.ImportPlace) {
-	for _, place := range places {
-		here = append(here, api.ImportPlace{Team: p.team(place.Team), Role: place.Role})
+func (p *Part) addMemberships(places []api.ImportPlace) (mapped []api.ImportPlace) {
+	for _, membership := range places {
+		mapped = append(mapped, api.ImportPlace{Team: p.addTeam(membership.Team), Role: membership.Role})
 	}
 	p.steps += len(places)
-	return here
+	return mapped
 }

@@ -32,8 +32,8 @@ type Options struct {
 	TrustEmails         bool              // all addresses count as verified, whatever the files say
 	LDAPUsers           bool              // Keycloak's copies of users of LDAP or another user storage are imported
 
-	skipped []string // headers, see Column
-	further []choice // for state fields that already have a column in Columns
+	skipped      []string        // headers, see Column
+	extraColumns []columnMapping // for state fields that already have a column in Columns
 }
 
 // Plan is what the files have.
@@ -69,8 +69,8 @@ type Organization struct {
 	People      []*Person
 	SCIM        api.ImportSCIM
 
-	teams  map[key]int // positions in Teams
-	people map[key]*Person
+	teams  map[matchKey]int // positions in Teams
+	people map[matchKey]*Person
 }
 
 // Connection is a connection to an identity provider.
@@ -94,8 +94,8 @@ type Person struct {
 	inactive bool
 }
 
-// key is a value by which two rows are recognized as the same team or person.
-type key struct{ field, value string }
+// matchKey is a value by which two rows are recognized as the same team or person.
+type matchKey struct{ field, value string }
 
 // Read reads files in any of the formats, which it detects from their content. The error is about a file that cannot be read at all.
 func Read(files []File, options Options) (*Plan, error) {
@@ -116,11 +116,11 @@ func Read(files []File, options Options) (*Plan, error) {
 			return nil, fmt.Errorf("%s: %w", file.Name, err)
 		}
 	}
-	if err := errors.Join(p.checkChosen(), realms.addTo(p), lists.addTo(p), p.addEndpoint()); err != nil {
+	if err := errors.Join(p.checkMappedColumns(), realms.addTo(p), lists.addTo(p), p.addEndpoint()); err != nil {
 		return nil, err
 	}
 	for _, o := range p.Organizations {
-		p.refuseUnverifiedTwins(o)
+		p.rejectUnverifiedDuplicates(o)
 	}
 	return p, nil
 }
@@ -149,8 +149,8 @@ func readJSON(name string, text []byte, realms *keycloak, lists *scimLists) erro
 			} else {
 				err = lists.read(name, position, document)
 			}
-			if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-				return fmt.Errorf("%s must not be a JSON %s", cmp.Or(wrong.Field, "a document"), wrong.Value)
+			if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+				return fmt.Errorf("%s must not be a JSON %s", cmp.Or(typeErr.Field, "a document"), typeErr.Value)
 			} else if err != nil {
 				return err
 			}
@@ -159,22 +159,22 @@ func readJSON(name string, text []byte, realms *keycloak, lists *scimLists) erro
 	return nil
 }
 
-func (p *Plan) refuse(at Source, why error) {
-	p.Findings = append(p.Findings, Finding{at, true, why.Error()})
+func (p *Plan) reject(source Source, reason error) {
+	p.Findings = append(p.Findings, Finding{source, true, reason.Error()})
 }
 
-func (p *Plan) leaveOut(at Source, why string) {
-	p.Findings = append(p.Findings, Finding{at, false, why})
+func (p *Plan) addNote(source Source, reason string) {
+	p.Findings = append(p.Findings, Finding{source, false, reason})
 }
 
 var errNoOrganization = errors.New("it belongs to no organization: give --organization")
 
-// usual returns the organization of rows that name none.
-func (p *Plan) usual() (*Organization, error) {
+// defaultOrganization returns the organization of rows that name none.
+func (p *Plan) defaultOrganization() (*Organization, error) {
 	if p.options.Organization == "" {
 		return nil, errNoOrganization
 	}
-	return p.organization("--organization", api.ImportOrganization{KnownAs: p.options.Organization}), nil
+	return p.findOrAddOrganization("--organization", api.ImportOrganization{KnownAs: p.options.Organization}), nil
 }
 
 // isKnownAs reports whether a row's name for an organization agrees with earlier rows.
@@ -186,15 +186,15 @@ func (o *Organization) isKnownAs(name string) bool {
 // checkOrganization refuses a row with the name and the id of two different organizations of earlier rows.
 func (p *Plan) checkOrganization(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
-	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) && differ(byName.ReferenceID, named.ReferenceID) {
+	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) && conflicts(byName.ReferenceID, named.ReferenceID) {
 		return fmt.Errorf("%s has the same organization with another id, and %s has this id for another organization", byName.Where, byID.Where)
 	}
 	return nil
 }
 
-// organization returns the named organization, and adds it if no earlier row has named it. An id with another name than before is
+// findOrAddOrganization returns the named organization, and adds it if no earlier row has named it. An id with another name than before is
 // added again, so that the region checks that both identify the same organization.
-func (p *Plan) organization(where string, named api.ImportOrganization) *Organization {
+func (p *Plan) findOrAddOrganization(where string, named api.ImportOrganization) *Organization {
 	byID, byName := "id "+named.ReferenceID, "name "+directory.Fold(named.KnownAs)
 	if o := p.known[byID]; o != nil && named.ReferenceID != "" && o.isKnownAs(named.KnownAs) {
 		if o.KnownAs == "" {
@@ -202,19 +202,19 @@ func (p *Plan) organization(where string, named api.ImportOrganization) *Organiz
 		}
 		return o
 	}
-	if o := p.known[byName]; o != nil && named.KnownAs != "" && !differ(o.ReferenceID, named.ReferenceID) {
+	if o := p.known[byName]; o != nil && named.KnownAs != "" && !conflicts(o.ReferenceID, named.ReferenceID) {
 		o.ReferenceID, o.New, o.IgnoreNames = cmp.Or(o.ReferenceID, named.ReferenceID), cmp.Or(o.New, named.New), o.IgnoreNames || named.IgnoreNames
 		p.known[byID] = cmp.Or(p.known[byID], o)
 		return o
 	}
 	o := &Organization{
-		Source: Source{where, cmp.Or(named.KnownAs, named.ReferenceID)}, ImportOrganization: named, teams: make(map[key]int), people: make(map[key]*Person),
+		Source: Source{where, cmp.Or(named.KnownAs, named.ReferenceID)}, ImportOrganization: named, teams: make(map[matchKey]int), people: make(map[matchKey]*Person),
 	}
-	if made := o.New; made != nil {
-		for slug, n := made.Slug, 2; p.slugs[made.Slug]; n++ {
-			made.Slug = fmt.Sprint(slug, "-", n)
+	if newOrg := o.New; newOrg != nil {
+		for slug, n := newOrg.Slug, 2; p.slugs[newOrg.Slug]; n++ {
+			newOrg.Slug = fmt.Sprint(slug, "-", n)
 		}
-		p.slugs[made.Slug] = true
+		p.slugs[newOrg.Slug] = true
 	}
 	p.Organizations, p.known[byID], p.known[byName] = append(p.Organizations, o), cmp.Or(p.known[byID], o), o
 	return o
@@ -222,30 +222,30 @@ func (p *Plan) organization(where string, named api.ImportOrganization) *Organiz
 
 // addEndpoint gives the organizations what the options say of SCIM.
 func (p *Plan) addEndpoint() error {
-	given := p.options.SCIM
-	if given.TokenSHA256 != "" || given.Path != "" && len(p.Organizations) == 0 {
-		o, err := p.usual()
+	endpoint := p.options.SCIM
+	if endpoint.TokenSHA256 != "" || endpoint.Path != "" && len(p.Organizations) == 0 {
+		o, err := p.defaultOrganization()
 		if err != nil {
 			return errors.New("a SCIM endpoint belongs to one organization: give --organization")
 		}
-		o.SCIM.TokenSHA256 = given.TokenSHA256
-		o.SCIM.Path = cmp.Or(o.SCIM.Path, given.Path)
+		o.SCIM.TokenSHA256 = endpoint.TokenSHA256
+		o.SCIM.Path = cmp.Or(o.SCIM.Path, endpoint.Path)
 	}
 	for _, o := range p.Organizations {
 		if o.SCIM.TokenSHA256 != "" || len(p.Organizations) == 1 {
-			o.SCIM.Path = cmp.Or(o.SCIM.Path, given.Path)
+			o.SCIM.Path = cmp.Or(o.SCIM.Path, endpoint.Path)
 		}
 	}
 	return nil
 }
 
-// maxResource is what the service keeps of one user or group, in bytes.
-const maxResource = 256 << 10
+// maxResourceBytes is what the service keeps of one user or group, in bytes.
+const maxResourceBytes = 256 << 10
 
-var errTooLarge = fmt.Errorf("it has more than %d KiB", maxResource>>10)
+var errTooLarge = fmt.Errorf("it has more than %d KiB", maxResourceBytes>>10)
 
-func keysOf(referenceID, scimID, name string) (keys []key) {
-	for _, k := range []key{{"id", referenceID}, {"SCIM id", scimID}, {"name", name}} {
+func matchKeys(referenceID, scimID, name string) (keys []matchKey) {
+	for _, k := range []matchKey{{"id", referenceID}, {"SCIM id", scimID}, {"name", name}} {
 		if k.value != "" {
 			keys = append(keys, k)
 		}
@@ -253,71 +253,71 @@ func keysOf(referenceID, scimID, name string) (keys []key) {
 	return keys
 }
 
-func differ(a, b string) bool { return a != "" && b != "" && a != b }
+func conflicts(a, b string) bool { return a != "" && b != "" && a != b }
 
 // addPerson adds a person, or completes the one that an earlier row is about.
 func (o *Organization) addPerson(next *Person) (*Person, error) {
-	if len(next.Resource) > maxResource {
+	if len(next.Resource) > maxResourceBytes {
 		return nil, errTooLarge
 	}
-	keys := keysOf(next.ReferenceID, next.SCIMID, next.name)
-	if next.unverified() && next.name != "" { // It must not select the person of another row, unless neither has anything else.
+	keys := matchKeys(next.ReferenceID, next.SCIMID, next.name)
+	if next.isUnverified() && next.name != "" { // It must not select the person of another row, unless neither has anything else.
 		keys = keys[:len(keys)-1]
 		if len(keys) == 0 {
-			keys = []key{{"unverified name", next.name}}
+			keys = []matchKey{{"unverified name", next.name}}
 		}
 	}
-	var same *Person
+	var match *Person
 	for _, k := range keys {
 		other := o.people[k]
 		switch {
 		case other == nil:
-		case differ(other.ReferenceID, next.ReferenceID) || differ(other.SCIMID, next.SCIMID) || same != nil && same != other:
+		case conflicts(other.ReferenceID, next.ReferenceID) || conflicts(other.SCIMID, next.SCIMID) || match != nil && match != other:
 			return nil, fmt.Errorf("%s has the same %s and another id", other.Where, strings.Replace(k.field, "name", "address", 1))
-		case differ(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
+		case conflicts(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
 			return nil, fmt.Errorf("%s has the same id and another address", other.Where)
 		case other.name != "" && next.name != "" && other.inactive != next.inactive && (other.SCIMID == "") == (next.SCIMID == ""):
-			other.restrict(next) // Refusing this row must not drop its restrictions.
+			other.mergeRestrictions(next) // Refusing this row must not drop its restrictions.
 			other.deactivate()
 			return nil, fmt.Errorf("%s is the same person, and only one of the two is active: a new person is imported as inactive", other.Where)
 		default:
-			same = other
+			match = other
 		}
 	}
 	switch {
-	case same == nil:
-		same, o.People = next, append(o.People, next)
-	case next.name != "" && (same.name == "" || same.SCIMID == "" && next.SCIMID != ""): // the identity provider's data wins
-		same.Source, same.Resource, same.name, same.inactive = next.Source, next.Resource, next.name, next.inactive
-		same.KeepAttributes = next.KeepAttributes
+	case match == nil:
+		match, o.People = next, append(o.People, next)
+	case next.name != "" && (match.name == "" || match.SCIMID == "" && next.SCIMID != ""): // the identity provider's data wins
+		match.Source, match.Resource, match.name, match.inactive = next.Source, next.Resource, next.name, next.inactive
+		match.KeepAttributes = next.KeepAttributes
 	}
-	if same != next {
-		same.complete(next)
+	if match != next {
+		match.merge(next)
 	}
-	same.ID, same.ReferenceID, same.SCIMID = cmp.Or(same.ID, next.ID), cmp.Or(same.ReferenceID, next.ReferenceID), cmp.Or(same.SCIMID, next.SCIMID)
+	match.ID, match.ReferenceID, match.SCIMID = cmp.Or(match.ID, next.ID), cmp.Or(match.ReferenceID, next.ReferenceID), cmp.Or(match.SCIMID, next.SCIMID)
 	for _, k := range keys {
-		o.people[k] = same
+		o.people[k] = match
 	}
-	return same, nil
+	return match, nil
 }
 
-// complete adds what another row says of the same person. The restrictions of both rows apply.
-func (p *Person) complete(other *Person) {
+// merge adds what another row says of the same person. The restrictions of both rows apply.
+func (p *Person) merge(other *Person) {
 	if p.EmailUnverified == nil {
 		p.EmailUnverified = other.EmailUnverified
 	}
-	p.restrict(other)
+	p.mergeRestrictions(other)
 	for _, account := range other.Accounts {
-		p.Accounts = appendNew(p.Accounts, account)
+		p.Accounts = appendUnique(p.Accounts, account)
 	}
-	for _, place := range other.In {
-		p.In = appendNew(p.In, place)
+	for _, membership := range other.In {
+		p.In = appendUnique(p.In, membership)
 	}
 }
 
-// restrict applies the restrictions of another row for the same person.
-func (p *Person) restrict(other *Person) {
-	if other.unverified() {
+// mergeRestrictions applies the restrictions of another row for the same person.
+func (p *Person) mergeRestrictions(other *Person) {
+	if other.isUnverified() {
 		p.EmailUnverified = other.EmailUnverified
 	}
 	p.ProviderOnly, p.ProviderPending = p.ProviderOnly || other.ProviderOnly, p.ProviderPending || other.ProviderPending
@@ -333,55 +333,55 @@ func (p *Person) deactivate() {
 	p.inactive = true
 }
 
-func (p *Person) unverified() bool { return p.EmailUnverified != nil && *p.EmailUnverified }
+func (p *Person) isUnverified() bool { return p.EmailUnverified != nil && *p.EmailUnverified }
 
-// refuseUnverifiedTwins removes the people whose unverified address somebody else has too. A verified address wins in any order of rows.
-func (p *Plan) refuseUnverifiedTwins(o *Organization) {
+// rejectUnverifiedDuplicates removes the people whose unverified address somebody else has too. A verified address wins in any order of rows.
+func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 	holders := make(map[string]*Person)
 	for _, person := range o.People {
-		if holder := holders[person.name]; holder == nil || holder.unverified() && !person.unverified() {
+		if holder := holders[person.name]; holder == nil || holder.isUnverified() && !person.isUnverified() {
 			holders[person.name] = person
 		}
 	}
 	o.People = slices.DeleteFunc(o.People, func(person *Person) bool {
 		holder := holders[person.name]
-		twin := person.unverified() && person.name != "" && holder != person
-		if twin {
-			p.refuse(person.Source, fmt.Errorf("the address is unverified, and %s has it too", holder.Where))
+		duplicate := person.isUnverified() && person.name != "" && holder != person
+		if duplicate {
+			p.reject(person.Source, fmt.Errorf("the address is unverified, and %s has it too", holder.Where))
 		}
-		return twin
+		return duplicate
 	})
 }
 
 // addTeam is addPerson for a team, and returns its position. Only groups of the identity provider may share a name.
 func (o *Organization) addTeam(next *Team) (int, error) {
-	if len(next.Resource) > maxResource {
+	if len(next.Resource) > maxResourceBytes {
 		return 0, errTooLarge
 	}
-	keys, at := keysOf(next.ReferenceID, next.SCIMID, next.name), len(o.Teams)
+	keys, index := matchKeys(next.ReferenceID, next.SCIMID, next.name), len(o.Teams)
 	for _, k := range keys {
 		i, known := o.teams[k]
-		if !known || k.field == "name" && differ(o.Teams[i].SCIMID, next.SCIMID) {
+		if !known || k.field == "name" && conflicts(o.Teams[i].SCIMID, next.SCIMID) {
 			continue
 		}
-		if other := o.Teams[i]; differ(other.ReferenceID, next.ReferenceID) || differ(other.SCIMID, next.SCIMID) {
+		if other := o.Teams[i]; conflicts(other.ReferenceID, next.ReferenceID) || conflicts(other.SCIMID, next.SCIMID) {
 			return 0, fmt.Errorf("the team of %s has the same %s and another id", other.Where, k.field)
 		}
-		at = i
+		index = i
 		break
 	}
-	if at == len(o.Teams) {
+	if index == len(o.Teams) {
 		o.Teams = append(o.Teams, next)
 	}
-	same := o.Teams[at]
-	if next.name != "" && (same.name == "" || same.SCIMID == "" && next.SCIMID != "") {
-		same.Source, same.Resource, same.name = next.Source, next.Resource, next.name
+	match := o.Teams[index]
+	if next.name != "" && (match.name == "" || match.SCIMID == "" && next.SCIMID != "") {
+		match.Source, match.Resource, match.name = next.Source, next.Resource, next.name
 	}
-	same.ReferenceID, same.SCIMID = cmp.Or(same.ReferenceID, next.ReferenceID), cmp.Or(same.SCIMID, next.SCIMID)
+	match.ReferenceID, match.SCIMID = cmp.Or(match.ReferenceID, next.ReferenceID), cmp.Or(match.SCIMID, next.SCIMID)
 	for _, k := range keys {
-		o.teams[k] = at
+		o.teams[k] = index
 	}
-	return at, nil
+	return index, nil
 }
 
 // addConnection adds one, unless an earlier row has.
@@ -390,7 +390,7 @@ func (o *Organization) addConnection(next *Connection) {
 		if other.Issuer == next.Issuer && other.ClientID == next.ClientID {
 			other.ClientSecret = cmp.Or(other.ClientSecret, next.ClientSecret)
 			for _, domain := range next.Domains {
-				other.Domains, other.JustInTime = appendNew(other.Domains, domain), other.JustInTime && next.JustInTime
+				other.Domains, other.JustInTime = appendUnique(other.Domains, domain), other.JustInTime && next.JustInTime
 			}
 			return
 		}

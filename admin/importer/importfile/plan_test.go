@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-func read(t *testing.T, options Options, contents ...string) *Plan {
+func mustRead(t *testing.T, options Options, contents ...string) *Plan {
 	t.Helper()
 	p, err := tryRead(options, contents...)
 	if err != nil {
@@ -29,8 +29,8 @@ func tryRead(options Options, contents ...string) (*Plan, error) {
 
 var acme = Options{Organization: "acme"}
 
-// requests returns all that would be sent.
-func requests(p *Plan) string {
+// requestsJSON returns all that would be sent.
+func requestsJSON(p *Plan) string {
 	var parts []api.ImportPart
 	for _, o := range p.Organizations {
 		for part := range o.Parts() {
@@ -41,7 +41,7 @@ func requests(p *Plan) string {
 	return string(text)
 }
 
-func inUTF16(text string) string {
+func encodeUTF16(text string) string {
 	out := []byte{0xFF, 0xFE}
 	for _, unit := range utf16.Encode([]rune(text)) {
 		out = append(out, byte(unit), byte(unit>>8))
@@ -49,16 +49,16 @@ func inUTF16(text string) string {
 	return string(out)
 }
 
-func TestTable_asSpreadsheetsSaveIt(t *testing.T) {
+func TestTable_acceptsSpreadsheetVariants(t *testing.T) {
 	const clean = "id,email,name,active,teams\n007,zoe@acme.example,Zoë Müller,true,A|B\n8,bob@acme.example,Bob,false,\n"
-	want := requests(read(t, acme, clean))
+	want := requestsJSON(mustRead(t, acme, clean))
 	if !strings.Contains(want, `"reference_id":"007"`) || !strings.Contains(want, `"displayName":"Zoë Müller"`) || !strings.Contains(want, `"active":false`) {
 		t.Fatal(want)
 	}
 	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(clean) }
 	for name, variant := range map[string]string{
 		"mark":            "\ufeff" + with("\n", "\r\n"),
-		"UTF-16 and tabs": inUTF16(with(",", "\t")),
+		"UTF-16 and tabs": encodeUTF16(with(",", "\t")),
 		"Windows-1252":    with("ë", "\xeb", "ü", "\xfc"),
 		"semicolons":      with(",", ";", "true", "WAHR", "false", "FALSCH", "|", ","),
 		"sep":             "sep=;\r\n" + with(",", ";"),
@@ -70,18 +70,18 @@ func TestTable_asSpreadsheetsSaveIt(t *testing.T) {
 		"joined":          with("A|B\n", "A\n007,ZOE@acme.example,Zoë Müller,true,B\n"),
 		"two pages":       with("8,", "id,email,name,active,teams\n8,"),
 	} {
-		if got := requests(read(t, acme, variant)); got != want {
+		if got := requestsJSON(mustRead(t, acme, variant)); got != want {
 			t.Errorf("%s:\n%s\nwant\n%s", name, got, want)
 		}
 	}
-	chosen := Options{Organization: "acme", Columns: map[string]string{"email": "Contact", "title": ""}}
-	if got := requests(read(t, chosen, with("email", "contact", "teams", "teams,title", "A|B", "A|B,Dr"))); got != want {
+	options := Options{Organization: "acme", Columns: map[string]string{"email": "Contact", "title": ""}}
+	if got := requestsJSON(mustRead(t, options, with("email", "contact", "teams", "teams,title", "A|B", "A|B,Dr"))); got != want {
 		t.Errorf("chosen columns:\n%s", got)
 	}
 }
 
-func TestTable_refusedRows(t *testing.T) {
-	for row, why := range map[string]string{
+func TestTable_rejectsInvalidRows(t *testing.T) {
+	for row, want := range map[string]string{
 		"1.2E+11,b@a.example,1":           "a spreadsheet has changed",
 		`"1,23457E+17",b@a.example,1`:     "a spreadsheet has changed",
 		`"4,711",b@a.example,1`:           "a spreadsheet has changed",
@@ -100,42 +100,42 @@ func TestTable_refusedRows(t *testing.T) {
 		`2,b"b@a.example,1`:               "quotation mark",
 		strings.Repeat("x", 129) + ",,1,": "at most 128",
 	} {
-		p := read(t, acme, "id,email,active\n1,a@a.example,1\n"+row+"\n")
-		if len(p.Findings) != 1 || !p.Findings[0].Refused || p.Findings[0].Where != "f:3" || !strings.Contains(p.Findings[0].Why, why) ||
+		p := mustRead(t, acme, "id,email,active\n1,a@a.example,1\n"+row+"\n")
+		if len(p.Findings) != 1 || !p.Findings[0].Refused || p.Findings[0].Where != "f:3" || !strings.Contains(p.Findings[0].Why, want) ||
 			len(p.Organizations[0].People) != 1 {
-			t.Errorf("%s: %+v, want %q", row, p.Findings, why)
+			t.Errorf("%s: %+v, want %q", row, p.Findings, want)
 		}
 	}
 }
 
-func TestTable_errorsAreNoTeams(t *testing.T) {
-	p := read(t, acme, "email,team,teams,unread\na@a.example,#N/A,,\nb@a.example,,A;#REF!,\nc@a.example,#general,,#N/A\n")
+func TestTable_spreadsheetErrorsDoNotBecomeTeams(t *testing.T) {
+	p := mustRead(t, acme, "email,team,teams,unread\na@a.example,#N/A,,\nb@a.example,,A;#REF!,\nc@a.example,#general,,#N/A\n")
 	if o := p.Organizations[0]; len(o.People) != 1 || len(o.Teams) != 1 || o.Teams[0].What != "#general" {
-		t.Error(requests(p))
+		t.Error(requestsJSON(p))
 	}
 }
 
-func TestTable_chosenColumnIsMissing(t *testing.T) {
-	chosen := Options{Organization: "acme", Columns: map[string]string{"email": "Contact"}}
-	if _, err := tryRead(chosen, "id,email,team\n1,a@a.example,A\n"); err == nil || !strings.Contains(err.Error(), "--column email=Contact: no table") {
+func TestTable_reportsMissingMappedColumn(t *testing.T) {
+	options := Options{Organization: "acme", Columns: map[string]string{"email": "Contact"}}
+	if _, err := tryRead(options, "id,email,team\n1,a@a.example,A\n"); err == nil || !strings.Contains(err.Error(), "--column email=Contact: no table") {
 		t.Error(err)
 	}
-	read(t, chosen, "id,contact\n1,a@a.example\n", "id,team\n1,A\n")
+	mustRead(t, options, "id,contact\n1,a@a.example\n", "id,team\n1,A\n")
 }
 
-func TestSCIMLists_asExported(t *testing.T) {
+func TestSCIMLists_acceptsPlainArrays(t *testing.T) {
 	const users = `[{"id":"1","userName":"a"},{"id":"2","userName":"b"}]`
-	p := read(t, acme, users, `[{"id":"1","displayName":"G"}]`)
+	p := mustRead(t, acme, users, `[{"id":"1","displayName":"G"}]`)
 	if where := p.Organizations[0].People[1].Where; where != "f:#2" || len(p.Findings) != 1 || !strings.Contains(p.Findings[0].Why, "come empty") {
 		t.Errorf("the second user is at %s: %+v", where, p.Findings)
 	}
-	if p = read(t, acme, users, `[{"id":"1","displayName":"G","members":[]}]`); len(p.Findings) != 0 {
+	if p = mustRead(t, acme, users, `[{"id":"1","displayName":"G","members":[]}]`); len(p.Findings) != 0 {
 		t.Errorf("%+v", p.Findings)
 	}
 }
 
-func TestRead_refusedFiles(t *testing.T) {
-	for content, why := range map[string]string{
+func TestRead_rejectsInvalidFiles(t *testing.T) {
+	for content, want := range map[string]string{
 		"":                                    "no header",
 		"a@a.example,Ann\n":                   "no header",
 		"id,name\n1,Sales\n":                  "no column email",
@@ -148,41 +148,41 @@ func TestRead_refusedFiles(t *testing.T) {
 		`{"users":[]}`:                        "neither",
 		`{"totalResults":2,"Resources":[{"id":"1","userName":"a"}]}`: "1 users of 2",
 	} {
-		if _, err := tryRead(acme, content); err == nil || !strings.Contains(err.Error(), why) {
-			t.Errorf("%q: %v, want %q", content, err, why)
+		if _, err := tryRead(acme, content); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", content, err, want)
 		}
 	}
 }
 
 const (
-	someRealm = `{"realm":"a","groups":[{"id":"g","name":"A/B","path":"/A~/B"}],
+	sampleRealm = `{"realm":"a","groups":[{"id":"g","name":"A/B","path":"/A~/B"}],
 		"identityProviders":[{"alias":"k","providerId":"keycloak-oidc","config":{"tokenUrl":"https://k.example/realms/k/protocol/openid-connect/token",
 			"clientId":"c","clientSecret":"${vault.k}","defaultScope":"openid groups"}},{"alias":"hub","providerId":"github"}],
 		"organizations":[{"id":"o","alias":"Büro_1","members":[{"username":"Ann","groups":["own"]}],"groups":[{"id":"own","name":"Board"}],
 			"identityProviders":[{"alias":"k"}]}],
 		"users":[{"id":"1","username":"ann","enabled":true,"groups":["/A~/B"],"attributes":{"locale":["de"]},"credentials":[{"secretData":"hush"}],
 			"federatedIdentities":[{"identityProvider":"k","userId":"s"}]},{"id":"2","username":"bob"}]}`
-	someList = `{"totalResults":2,"Resources":[{"id":1,"userName":"a","Password":"hush","groups":[{"value":"1"}]}]}
+	sampleSCIMList = `{"totalResults":2,"Resources":[{"id":1,"userName":"a","Password":"hush","groups":[{"value":"1"}]}]}
 		{"totalResults":2,"startIndex":2,"Resources":[{"id":"a/b","userName":"b"}]} [{"id":"1","displayName":"G"}]`
 )
 
-func TestKeycloak(t *testing.T) {
-	p := read(t, Options{}, someRealm)
-	o, sent := p.Organizations[0], requests(p)
+func TestKeycloak_importsRealm(t *testing.T) {
+	p := mustRead(t, Options{}, sampleRealm)
+	o, sent := p.Organizations[0], requestsJSON(p)
 	if c := o.Connections[0]; o.New.Slug != "buro-1" || c.Issuer != "https://k.example/realms/k" || c.ClientSecret != "" || fmt.Sprint(c.Scopes) != "[groups]" {
 		t.Errorf("%+v with %+v", o.New, c)
 	}
 	if len(o.People) != 1 || len(o.People[0].In) != 2 || !o.People[0].ProviderOnly || !strings.Contains(sent, `"locale":"de"`) || strings.Contains(sent, "hush") {
 		t.Error(sent)
 	}
-	if told := fmt.Sprint(p.Findings); !strings.Contains(told, "github") || !strings.Contains(told, "bob} true it belongs to no organization") {
-		t.Error(told)
+	if findings := fmt.Sprint(p.Findings); !strings.Contains(findings, "github") || !strings.Contains(findings, "bob} true it belongs to no organization") {
+		t.Error(findings)
 	}
 }
 
-func TestSCIMLists(t *testing.T) {
-	p := read(t, Options{Organization: "acme", SCIMReferences: true}, someList)
-	if sent := requests(p); !strings.Contains(sent, `{"reference_id":"1","scim_id":"1","resource":{"userName":"a"},"in":[{"team":0}]}`) {
+func TestSCIMLists_importsConcatenatedPages(t *testing.T) {
+	p := mustRead(t, Options{Organization: "acme", SCIMReferences: true}, sampleSCIMList)
+	if sent := requestsJSON(p); !strings.Contains(sent, `{"reference_id":"1","scim_id":"1","resource":{"userName":"a"},"in":[{"team":0}]}`) {
 		t.Error(sent)
 	}
 	if len(p.Findings) != 1 || p.Findings[0].Where != "f:#2" {
@@ -196,23 +196,23 @@ func TestParts_bounded(t *testing.T) {
 	for i := range 3000 {
 		fmt.Fprintf(table, "0,u0@a.example,T%d\n%d,u%[2]d@a.example,T%[1]d\n", i, i+1)
 	}
-	places := 0
-	for part := range read(t, acme, table.String()).Organizations[0].Parts() {
+	memberships := 0
+	for part := range mustRead(t, acme, table.String()).Organizations[0].Parts() {
 		if body, _ := json.Marshal(part.ImportPart); len(body) > 1<<20 || len(part.People) > 500 || len(part.Teams) > 2000 {
 			t.Fatalf("%d bytes, %d people, %d teams", len(body), len(part.People), len(part.Teams))
 		}
 		for _, person := range part.People {
-			places += len(person.In)
+			memberships += len(person.In)
 		}
 	}
-	if places != 6000 {
-		t.Errorf("%d memberships", places)
+	if memberships != 6000 {
+		t.Errorf("%d memberships", memberships)
 	}
 }
 
 // FuzzRead has seeds of all formats: whatever is read can be sent, and names teams that its part has.
 func FuzzRead(f *testing.F) {
-	for _, seed := range []string{someRealm, someList, "sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", inUTF16("email\ta\n"),
+	for _, seed := range []string{sampleRealm, sampleSCIMList, "sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", encodeUTF16("email\ta\n"),
 		realmWith(`"config":{"issuer":"https://idp.example"}`, standardFlows), "email,email_verified,locked,frozen\n'a@a.example,0,2024-01-05,no\n"} {
 		f.Add(seed)
 	}
@@ -227,9 +227,9 @@ func FuzzRead(f *testing.F) {
 					t.Fatal(err)
 				}
 				for _, person := range part.People {
-					for _, place := range person.In {
-						if place.Team >= len(part.Teams) {
-							t.Fatalf("team %d of %d", place.Team, len(part.Teams))
+					for _, membership := range person.In {
+						if membership.Team >= len(part.Teams) {
+							t.Fatalf("team %d of %d", membership.Team, len(part.Teams))
 						}
 					}
 				}

@@ -29,32 +29,32 @@ type profile struct {
 
 type object = map[string]any
 
-// person returns a person with the profile as a SCIM User. Without a user name and an address, it has no resource and refers to an existing
+// toPerson returns a person with the profile as a SCIM User. Without a user name and an address, it has no resource and refers to an existing
 // person.
-func (f *profile) person(at Source, ids api.ImportPerson) *Person {
+func (f *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	userName := cmp.Or(f.userName, f.email)
-	p := &Person{Source: at, ImportPerson: ids, name: directory.Fold(userName), inactive: f.inactive}
+	p := &Person{Source: source, ImportPerson: ids, name: directory.Fold(userName), inactive: f.inactive}
 	if userName == "" {
 		return p
 	}
-	user := filled("userName", userName, "externalId", f.externalID, "displayName", f.name, "title", f.title, "locale", f.locale, "timezone", f.timeZone)
+	user := nonEmptyObject("userName", userName, "externalId", f.externalID, "displayName", f.name, "title", f.title, "locale", f.locale, "timezone", f.timeZone)
 	user["schemas"], user["active"] = []string{userSchema}, !f.inactive
 	if f.email != "" {
 		user["emails"] = []object{{"value": f.email, "type": "work", "primary": true}}
 	}
-	if name := filled("givenName", f.givenName, "familyName", f.familyName); len(name) > 0 {
+	if name := nonEmptyObject("givenName", f.givenName, "familyName", f.familyName); len(name) > 0 {
 		user["name"] = name
 	}
-	work := filled("department", f.department, "division", f.division, "costCenter", f.costCenter, "employeeNumber", f.employeeNumber)
-	if len(work) > 0 {
-		user["schemas"], user[enterpriseSchema] = []string{userSchema, enterpriseSchema}, work
+	enterprise := nonEmptyObject("department", f.department, "division", f.division, "costCenter", f.costCenter, "employeeNumber", f.employeeNumber)
+	if len(enterprise) > 0 {
+		user["schemas"], user[enterpriseSchema] = []string{userSchema, enterpriseSchema}, enterprise
 	}
 	p.Resource, _ = json.Marshal(user) // texts always marshal
 	return p
 }
 
-// filled makes an object of names and values, without those that are empty.
-func filled(pairs ...string) object {
+// nonEmptyObject makes an object of names and values, without those that are empty.
+func nonEmptyObject(pairs ...string) object {
 	o := make(object)
 	for i := 0; i < len(pairs); i += 2 {
 		if pairs[i+1] != "" {
@@ -64,8 +64,8 @@ func filled(pairs ...string) object {
 	return o
 }
 
-// teamNamed returns a team with the name as a SCIM Group. Without a name it refers to an existing team.
-func teamNamed(where, name string, ids api.ImportTeam) *Team {
+// newTeam returns a team with the name as a SCIM Group. Without a name it refers to an existing team.
+func newTeam(where, name string, ids api.ImportTeam) *Team {
 	t := &Team{Source: Source{where, cmp.Or(name, ids.ReferenceID, ids.SCIMID)}, ImportTeam: ids, name: directory.Fold(name)}
 	if name != "" {
 		t.Resource, _ = json.Marshal(object{"schemas": []string{groupSchema}, "displayName": name}) // texts always marshal
@@ -73,16 +73,16 @@ func teamNamed(where, name string, ids api.ImportTeam) *Team {
 	return t
 }
 
-// slugOf makes a short name of a name.
-func slugOf(name string) string {
-	const most = 55 // leaves room for a number
-	plain := strings.Map(func(r rune) rune {
+// slugify makes a short name of a name.
+func slugify(name string) string {
+	const maxLen = 55 // leaves room for a number
+	unaccented := strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Mn, r) {
 			return -1
 		}
 		return r
 	}, norm.NFD.String(directory.Fold(name)))
-	words := strings.FieldsFunc(plain, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
+	words := strings.FieldsFunc(unaccented, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
 	slug := strings.Join(words, "-")
-	return strings.TrimSuffix(slug[:min(len(slug), most)], "-")
+	return strings.TrimSuffix(slug[:min(len(slug), maxLen)], "-")
 }

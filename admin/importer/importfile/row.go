@@ -14,37 +14,37 @@ import (
 )
 
 func (r *row) source() Source {
-	return Source{r.where, directory.Cut(cmp.Or(r.get("email"), r.get("user_name"), r.get("id"), r.get("team"), r.get("organization")), 254)}
+	return Source{r.where, directory.Truncate(cmp.Or(r.get("email"), r.get("user_name"), r.get("id"), r.get("team"), r.get("organization")), 254)}
 }
 
 // name returns a field that people read, in one line.
 func (r *row) name(field string) string {
-	name, _ := text.Name(strings.Join(strings.Fields(r.get(field)), " "))
+	name, _ := text.ParseName(strings.Join(strings.Fields(r.get(field)), " "))
 	return name
 }
 
-// reformatted are numbers as spreadsheets show them: 1.2E+11, 1,234,567, 4711.0.
-var reformatted = regexp.MustCompile(`^(\d([.,]\d+)?[eE]\+\d+|\d{1,3}([., '’\x{a0}\x{202f}]\d{3})+([.,]0+)?|\d+[.,]0+)$`)
+// reformattedNumber are numbers as spreadsheets show them: 1.2E+11, 1,234,567, 4711.0.
+var reformattedNumber = regexp.MustCompile(`^(\d([.,]\d+)?[eE]\+\d+|\d{1,3}([., '’\x{a0}\x{202f}]\d{3})+([.,]0+)?|\d+[.,]0+)$`)
 
-// failed is what spreadsheets show in place of a value, in some languages: #N/A, #REF!, #NAME?, Err:502, and ##### in a narrow column.
-var failed = regexp.MustCompile(`^(#(N/[ADB]|NV|GETTING_DATA)|#[¡¿]?[\p{Lu}/0]{3,12}[!?]|#{3,}|Err:\d{3})$`)
+// spreadsheetError is what spreadsheets show in place of a value, in some languages: #N/A, #REF!, #NAME?, Err:502, and ##### in a narrow column.
+var spreadsheetError = regexp.MustCompile(`^(#(N/[ADB]|NV|GETTING_DATA)|#[¡¿]?[\p{Lu}/0]{3,12}[!?]|#{3,}|Err:\d{3})$`)
 
 // typeName is what PowerShell and JavaScript write in place of a list or an object.
 var typeName = regexp.MustCompile(`^(System\.(\w+\[\]|Collections\..*)|Microsoft\.[\w.]+Collection|\[object Object\](,\[object Object\])*)$`)
 
 // checkCells refuses a row with a formula's error or a type's name in a column that is read: all such rows would be one person, or in one team.
 func (r *row) checkCells() error {
-	var wrong []string
+	var problems []string
 	for field := range r.columns {
 		switch cell := r.get(field); {
-		case failed.MatchString(cell) || field == "teams" && slices.ContainsFunc(list(cell), failed.MatchString):
-			wrong = append(wrong, field+" "+directory.Cut(cell, 40)+" has a spreadsheet's error in place of a value: mend the formula, or empty the cell")
+		case spreadsheetError.MatchString(cell) || field == "teams" && slices.ContainsFunc(parseList(cell), spreadsheetError.MatchString):
+			problems = append(problems, field+" "+directory.Truncate(cell, 40)+" has a spreadsheet's error in place of a value: mend the formula, or empty the cell")
 		case typeName.MatchString(cell):
-			wrong = append(wrong, field+" "+directory.Cut(cell, 40)+" is the name of a type: export again, and join the values with semicolons")
+			problems = append(problems, field+" "+directory.Truncate(cell, 40)+" is the name of a type: export again, and join the values with semicolons")
 		}
 	}
-	if len(wrong) > 0 {
-		return errors.New(slices.Min(wrong))
+	if len(problems) > 0 {
+		return errors.New(slices.Min(problems))
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ func (r *row) checkCells() error {
 // checkIDs refuses ids that a spreadsheet has changed: they could match another person's row.
 func (r *row) checkIDs() error {
 	for _, field := range []string{"id", "scim_id", "external_id", "subject", "team_id", "team_scim_id", "organization_id", "organization"} {
-		if id := r.get(field); reformatted.MatchString(id) {
+		if id := r.get(field); reformattedNumber.MatchString(id) {
 			return fmt.Errorf("%s %s is a number that a spreadsheet has changed: export again, and keep the column as text", field, id)
 		}
 	}
@@ -72,14 +72,14 @@ func (p *Plan) addRow(r *row) error {
 	if deleted, err := r.isSet("deleted"); err != nil {
 		return err
 	} else if deleted {
-		p.leaveOut(r.source(), "rows that are marked as deleted do not come")
+		p.addNote(r.source(), "rows that are marked as deleted do not come")
 		return nil
 	}
-	person, err := r.person(p.options.TrustEmails)
+	person, err := r.parsePerson(p.options.TrustEmails)
 	if err != nil {
 		return err
 	}
-	o, err := p.organizationOf(r)
+	o, err := p.organizationForRow(r)
 	if err == nil {
 		err = r.addEndpoint(o)
 	}
@@ -96,11 +96,11 @@ func (p *Plan) addRow(r *row) error {
 		if person, err = o.addPerson(person); err != nil {
 			return err
 		}
-		for _, role := range list(r.get("role")) {
-			person.Roles = appendNew(person.Roles, roleOf(role))
+		for _, role := range parseList(r.get("role")) {
+			person.Roles = appendUnique(person.Roles, parseRole(role))
 		}
 		if account.Issuer != "" && account.Subject != "" {
-			person.Accounts, person.ProviderOnly = appendNew(person.Accounts, account), true
+			person.Accounts, person.ProviderOnly = appendUnique(person.Accounts, account), true
 		}
 	}
 	p.addTeams(r, o, person)
@@ -110,29 +110,29 @@ func (p *Plan) addRow(r *row) error {
 func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 	var teams []*Team
 	if ids := (api.ImportTeam{ReferenceID: r.get("team_id"), SCIMID: r.get("team_scim_id")}); r.name("team")+ids.ReferenceID+ids.SCIMID != "" {
-		teams = append(teams, teamNamed(r.where, r.name("team"), ids))
+		teams = append(teams, newTeam(r.where, r.name("team"), ids))
 	}
-	for _, name := range list(r.get("teams")) {
-		teams = append(teams, teamNamed(r.where, name, api.ImportTeam{}))
+	for _, name := range parseList(r.get("teams")) {
+		teams = append(teams, newTeam(r.where, name, api.ImportTeam{}))
 	}
-	role := roleOf(r.get("team_role"))
-	if !directory.RoleID(role).InTeam() {
-		p.leaveOut(r.source(), fmt.Sprintf("without the team role %q: teams have member and administrator", directory.Cut(role, 63)))
+	role := parseRole(r.get("team_role"))
+	if !directory.RoleID(role).IsTeamRole() {
+		p.addNote(r.source(), fmt.Sprintf("without the team role %q: teams have member and administrator", directory.Truncate(role, 63)))
 		role = string(directory.RoleMember)
 	}
 	for _, team := range teams {
-		at, err := o.addTeam(team)
+		index, err := o.addTeam(team)
 		switch {
 		case err != nil:
-			p.refuse(team.Source, err)
+			p.reject(team.Source, err)
 		case person != nil:
-			person.In = appendNew(person.In, api.ImportPlace{Team: at, Role: role})
+			person.In = appendUnique(person.In, api.ImportPlace{Team: index, Role: role})
 		}
 	}
 }
 
-// person returns the person of a row, or nil.
-func (r *row) person(trustEmails bool) (*Person, error) {
+// parsePerson returns the person of a row, or nil.
+func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id"), KeepAttributes: r.get("scim_id") != ""}
 	f := profile{
 		name: r.name("name"), givenName: r.name("given_name"), familyName: r.name("family_name"), title: r.name("title"), locale: r.get("locale"),
@@ -148,7 +148,7 @@ func (r *row) person(trustEmails bool) (*Person, error) {
 	var err error
 	kind, _ := text.KindOf("email")
 	if address != "" {
-		if f.email, err = kind.Read(address); err != nil {
+		if f.email, err = kind.Parse(address); err != nil {
 			return nil, err
 		}
 	}
@@ -158,7 +158,7 @@ func (r *row) person(trustEmails bool) (*Person, error) {
 		}
 		return nil, nil
 	}
-	if f.inactive, err = r.inactive(); err != nil {
+	if f.inactive, err = r.isInactive(); err != nil {
 		return nil, err
 	}
 	switch address = cmp.Or(f.email, f.userName); {
@@ -166,12 +166,12 @@ func (r *row) person(trustEmails bool) (*Person, error) {
 	case trustEmails:
 		ids.EmailUnverified = new(false)
 	default:
-		ids.EmailUnverified, err = r.unverified(address)
+		ids.EmailUnverified, err = r.parseUnverified(address)
 	}
-	return f.person(r.source(), ids), err
+	return f.toPerson(r.source(), ids), err
 }
 
-func roleOf(cell string) string {
+func parseRole(cell string) string {
 	switch role := strings.ToLower(cell); role {
 	case "", "user":
 		return string(directory.RoleMember)
@@ -182,51 +182,51 @@ func roleOf(cell string) string {
 	}
 }
 
-func appendNew[T comparable](list []T, item T) []T {
+func appendUnique[T comparable](list []T, item T) []T {
 	if slices.Contains(list, item) {
 		return list
 	}
 	return append(list, item)
 }
 
-func (p *Plan) organizationOf(r *row) (*Organization, error) {
+func (p *Plan) organizationForRow(r *row) (*Organization, error) {
 	name, slug := r.name("organization"), r.get("organization_slug")
 	named := api.ImportOrganization{KnownAs: cmp.Or(slug, name), IgnoreNames: slug != "", ReferenceID: r.get("organization_id")}
 	if named.KnownAs+named.ReferenceID == "" {
-		return p.usual()
+		return p.defaultOrganization()
 	}
 	if err := p.checkOrganization(named); err != nil {
 		return nil, err
 	}
 	if !p.options.CreateOrganizations {
-		return p.organization(r.where, named), nil
+		return p.findOrAddOrganization(r.where, named), nil
 	}
 	name = cmp.Or(name, slug, named.ReferenceID)
-	named.New = &api.ImportOrganizationNew{Name: name, Slug: cmp.Or(slug, slugOf(name), slugOf("org "+named.ReferenceID))}
-	o := p.organization(r.where, named)
-	for _, cell := range list(r.get("organization_domain")) {
-		domain, err := text.Domain(cell)
+	named.New = &api.ImportOrganizationNew{Name: name, Slug: cmp.Or(slug, slugify(name), slugify("org "+named.ReferenceID))}
+	o := p.findOrAddOrganization(r.where, named)
+	for _, cell := range parseList(r.get("organization_domain")) {
+		domain, err := text.ParseDomain(cell)
 		if err != nil {
 			return nil, err
 		}
 		if o.New != nil {
-			o.New.Domains = appendNew(o.New.Domains, domain)
+			o.New.Domains = appendUnique(o.New.Domains, domain)
 		}
 	}
 	return o, nil
 }
 
 func (r *row) addEndpoint(o *Organization) (err error) {
-	var said api.ImportSCIM
-	if said.Path, err = SCIMPath(r.get("scim_path")); err != nil {
+	var endpoint api.ImportSCIM
+	if endpoint.Path, err = ParseSCIMPath(r.get("scim_path")); err != nil {
 		return err
 	}
-	if said.TokenSHA256, err = TokenHash(r.get("scim_token_sha256")); err != nil {
+	if endpoint.TokenSHA256, err = ParseTokenHash(r.get("scim_token_sha256")); err != nil {
 		return err
 	}
-	if differ(o.SCIM.Path, said.Path) || differ(o.SCIM.TokenSHA256, said.TokenSHA256) {
+	if conflicts(o.SCIM.Path, endpoint.Path) || conflicts(o.SCIM.TokenSHA256, endpoint.TokenSHA256) {
 		return errors.New("an earlier row has another SCIM path or token for the organization")
 	}
-	o.SCIM = api.ImportSCIM{Path: cmp.Or(o.SCIM.Path, said.Path), TokenSHA256: cmp.Or(o.SCIM.TokenSHA256, said.TokenSHA256)}
+	o.SCIM = api.ImportSCIM{Path: cmp.Or(o.SCIM.Path, endpoint.Path), TokenSHA256: cmp.Or(o.SCIM.TokenSHA256, endpoint.TokenSHA256)}
 	return nil
 }

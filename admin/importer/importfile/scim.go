@@ -29,12 +29,12 @@ type scimResource struct {
 	Members     []scimLink
 	Groups      []scimLink
 
-	where string
-	rest  json.RawMessage
+	where      string
+	attributes json.RawMessage
 }
 
-// linked reports whether a resource has a membership attribute, even an empty one.
-func (r *scimResource) linked() bool { return r.Members != nil || r.Groups != nil }
+// hasMembershipAttribute reports whether a resource has a membership attribute, even an empty one.
+func (r *scimResource) hasMembershipAttribute() bool { return r.Members != nil || r.Groups != nil }
 
 type scimLink struct {
 	Value scimID
@@ -84,11 +84,11 @@ func (l *scimLists) read(name string, position int, document json.RawMessage) er
 			l.groups = append(l.groups, r)
 		}
 	}
-	if ofUsers, ofGroups := len(l.users) > users, len(l.groups) > groups; list.TotalResults != nil && ofUsers != ofGroups {
+	if hasUsers, hasGroups := len(l.users) > users, len(l.groups) > groups; list.TotalResults != nil && hasUsers != hasGroups {
 		if l.totals == nil {
 			l.totals = make(map[bool]int)
 		}
-		l.totals[ofGroups] = max(l.totals[ofGroups], *list.TotalResults)
+		l.totals[hasGroups] = max(l.totals[hasGroups], *list.TotalResults)
 	}
 	return nil
 }
@@ -123,8 +123,8 @@ func checkState(attributes map[string]json.RawMessage) error {
 	for _, name := range slices.Sorted(maps.Keys(attributes)) {
 		value := strings.Trim(string(attributes[name]), `"`)
 		core := slices.ContainsFunc(coreAttributes, func(core string) bool { return strings.EqualFold(core, name) })
-		if !core && !strings.HasPrefix(name, "urn:") && !isNull(value) && stateTest(name)(value) {
-			return fmt.Errorf("the attribute %q looks like an account's state, and is not SCIM's: remove it, and set active", directory.Cut(name, 40))
+		if !core && !strings.HasPrefix(name, "urn:") && !isNull(value) && restrictionMatcher(name)(value) {
+			return fmt.Errorf("the attribute %q looks like an account's state, and is not SCIM's: remove it, and set active", directory.Truncate(name, 40))
 		}
 	}
 	return nil
@@ -136,11 +136,11 @@ func readResource(where string, raw json.RawMessage) (*scimResource, error) {
 	if cmp.Or(json.Unmarshal(raw, r), json.Unmarshal(raw, &attributes)) != nil {
 		return nil, errors.New("this is no SCIM resource: its id, name or members are of the wrong type")
 	}
-	if wrong, ok := errors.AsType[*directory.Error](directory.ValidateSCIMID(string(r.ID))); ok {
-		return nil, errors.New(wrong.Detail)
+	if invalid, ok := errors.AsType[*directory.Error](directory.ValidateSCIMID(string(r.ID))); ok {
+		return nil, errors.New(invalid.Detail)
 	}
-	ofUser := bytes.Contains(attributes["schemas"], []byte(userSchema))
-	if r.UserName == "" && (ofUser || r.DisplayName == "") {
+	isUser := bytes.Contains(attributes["schemas"], []byte(userSchema))
+	if r.UserName == "" && (isUser || r.DisplayName == "") {
 		return nil, errors.New("a user needs a userName, and a group a displayName")
 	}
 	if err := checkState(attributes); err != nil && r.UserName != "" {
@@ -152,7 +152,7 @@ func readResource(where string, raw json.RawMessage) (*scimResource, error) {
 		}
 	}
 	var err error
-	r.rest, err = json.Marshal(attributes)
+	r.attributes, err = json.Marshal(attributes)
 	return r, err
 }
 
@@ -161,7 +161,7 @@ func (l *scimLists) addTo(p *Plan) error {
 	if len(l.users)+len(l.groups) == 0 {
 		return nil
 	}
-	o, err := p.usual()
+	o, err := p.defaultOrganization()
 	if err != nil {
 		return errors.New("a SCIM list belongs to one organization: give --organization")
 	}
@@ -173,34 +173,34 @@ func (l *scimLists) addTo(p *Plan) error {
 	}
 	for _, r := range l.users {
 		person := &Person{Source: Source{r.where, r.UserName}, name: directory.Fold(r.UserName)}
-		person.SCIMID, person.ReferenceID, person.Resource = string(r.ID), reference(r), r.rest
+		person.SCIMID, person.ReferenceID, person.Resource = string(r.ID), reference(r), r.attributes
 		if _, err := o.addPerson(person); err != nil {
-			p.refuse(person.Source, err)
+			p.reject(person.Source, err)
 		}
 	}
 	for _, r := range l.groups {
 		team := &Team{Source: Source{r.where, r.DisplayName}, name: directory.Fold(r.DisplayName)}
-		team.SCIMID, team.ReferenceID, team.Resource = string(r.ID), reference(r), r.rest
+		team.SCIMID, team.ReferenceID, team.Resource = string(r.ID), reference(r), r.attributes
 		if _, err := o.addTeam(team); err != nil {
-			p.refuse(team.Source, err)
+			p.reject(team.Source, err)
 		}
 	}
 	l.addMembers(o)
-	if len(l.groups) > 0 && !slices.ContainsFunc(slices.Concat(l.groups, l.users), (*scimResource).linked) {
-		p.leaveOut(Source{Where: l.groups[0].where}, "the groups come empty: no group has members, and no user has groups. "+
+	if len(l.groups) > 0 && !slices.ContainsFunc(slices.Concat(l.groups, l.users), (*scimResource).hasMembershipAttribute) {
+		p.addNote(Source{Where: l.groups[0].where}, "the groups come empty: no group has members, and no user has groups. "+
 			"Save the lists without excludedAttributes; those of domicile org export have no memberships")
 	}
-	return errors.Join(l.complete("users", l.users, l.totals[false]), l.complete("groups", l.groups, l.totals[true]))
+	return errors.Join(l.checkComplete("users", l.users, l.totals[false]), l.checkComplete("groups", l.groups, l.totals[true]))
 }
 
-// complete refuses lists that lack pages. The identity provider would treat missing users as deleted, and could not deactivate them.
-func (l *scimLists) complete(what string, resources []*scimResource, total int) error {
+// checkComplete refuses lists that lack pages. The identity provider would treat missing users as deleted, and could not deactivate them.
+func (l *scimLists) checkComplete(kind string, resources []*scimResource, total int) error {
 	ids := make(map[scimID]bool, len(resources))
 	for _, r := range resources {
 		ids[r.ID] = true
 	}
 	if len(ids)+len(l.unreadable) < total {
-		return fmt.Errorf("the lists have %d %s of %d (totalResults): save the other pages too", len(ids), what, total)
+		return fmt.Errorf("the lists have %d %s of %d (totalResults): save the other pages too", len(ids), kind, total)
 	}
 	return nil
 }
@@ -209,34 +209,34 @@ func (l *scimLists) complete(what string, resources []*scimResource, total int) 
 // import.
 func (l *scimLists) addMembers(o *Organization) {
 	group := func(where string, id scimID) int {
-		at, _ := o.addTeam(teamNamed(where, "", api.ImportTeam{SCIMID: string(id)})) // an id alone contradicts nothing
-		return at
+		index, _ := o.addTeam(newTeam(where, "", api.ImportTeam{SCIMID: string(id)})) // an id alone contradicts nothing
+		return index
 	}
 	user := func(where string, id scimID) *Person {
 		person, _ := o.addPerson(&Person{Source: Source{where, "member " + string(id)}, ImportPerson: api.ImportPerson{SCIMID: string(id)}})
 		return person
 	}
 	for _, r := range l.groups {
-		in := api.ImportPlace{Team: group(r.where, r.ID)}
+		membership := api.ImportPlace{Team: group(r.where, r.ID)}
 		for _, member := range r.Members {
-			id := key{"SCIM id", string(member.Value)}
+			id := matchKey{"SCIM id", string(member.Value)}
 			_, isGroup := o.teams[id]
-			switch said := strings.ToLower(member.Type); {
+			switch memberType := strings.ToLower(member.Type); {
 			case member.Value == "":
-			case said == "group" || strings.Contains(member.Ref, "Groups/") || said != "user" && isGroup && o.people[id] == nil:
+			case memberType == "group" || strings.Contains(member.Ref, "Groups/") || memberType != "user" && isGroup && o.people[id] == nil:
 				team := o.Teams[group(r.where, member.Value)]
-				team.In = appendNew(team.In, in)
+				team.In = appendUnique(team.In, membership)
 			default:
 				person := user(r.where, member.Value)
-				person.In = appendNew(person.In, in)
+				person.In = appendUnique(person.In, membership)
 			}
 		}
 	}
 	for _, r := range l.users {
 		for _, link := range r.Groups {
-			at, listed := o.teams[key{"SCIM id", string(link.Value)}]
-			if person := o.people[key{"SCIM id", string(r.ID)}]; listed && person != nil && !strings.EqualFold(link.Type, "indirect") {
-				person.In = appendNew(person.In, api.ImportPlace{Team: at})
+			index, listed := o.teams[matchKey{"SCIM id", string(link.Value)}]
+			if person := o.people[matchKey{"SCIM id", string(r.ID)}]; listed && person != nil && !strings.EqualFold(link.Type, "indirect") {
+				person.In = appendUnique(person.In, api.ImportPlace{Team: index})
 			}
 		}
 	}

@@ -24,8 +24,8 @@ var (
 	nullWords = []string{"", "null", "(null)", "<null>", "[null]", "none", "nil", "<nil>", "nan", "nat", "na", "n/a", "undefined", "-", "–", "—"}
 )
 
-// keyword returns a cell in lower case, without separators between words. A sign stays: -1 is not 1.
-func keyword(cell string) string {
+// normalizeKeyword returns a cell in lower case, without separators between words. A sign stays: -1 is not 1.
+func normalizeKeyword(cell string) string {
 	cell = strings.ToLower(cell)
 	if len(cell) < 2 {
 		return cell
@@ -39,8 +39,8 @@ var (
 	// zeroTime is what MySQL, Go, .NET and Unix store for a time that is not set.
 	zeroTime = regexp.MustCompile(`^(0000-00-00|0001-01-01|1970-01-01|0?1[./]0?1[./](0001|1970)|00[./]00[./]0000)` +
 		`([ T]0?0:00(:00(\.0+)?)?| 12:00:00 AM)?( ?(Z|UTC|\+00(:?00)?)){0,2}$`)
-	// someTime is a date with an optional time, a Unix time, or a spreadsheet's serial number of a day.
-	someTime = regexp.MustCompile(`(?i)^(\d{1,4}[-./]\d{1,2}[-./]\d{1,4}([ T,].*)?|\d{8}(T\d{4,6}.*)?|\d{9,19}(\.\d+)?|[2-6]\d{4}([.,]\d+)?|` +
+	// timePattern is a date with an optional time, a Unix time, or a spreadsheet's serial number of a day.
+	timePattern = regexp.MustCompile(`(?i)^(\d{1,4}[-./]\d{1,2}[-./]\d{1,4}([ T,].*)?|\d{8}(T\d{4,6}.*)?|\d{9,19}(\.\d+)?|[2-6]\d{4}([.,]\d+)?|` +
 		`(\pL+,? )?(\d{1,2}\.?[ -]\pL{3,}\.?,?[ -]\d{2,4}|\pL{3,}\.? \d{1,2},? \d{2,4})([ ,:].*)?)$`)
 )
 
@@ -50,65 +50,65 @@ func isNull(cell string) bool {
 
 // parseActive reads a boolean or an account state.
 func parseActive(cell string) (active, ok bool) {
-	word := keyword(cell)
+	word := normalizeKeyword(cell)
 	active = slices.Contains(yesWords, word) || slices.Contains(activeWords, word)
 	return active, active || slices.Contains(noWords, word) || slices.Contains(inactiveWords, word)
 }
 
 // parseFlag reads a boolean, or the time at which it became true.
 func parseFlag(cell string) (set, ok bool) {
-	if word := keyword(cell); isNull(cell) || slices.Contains(noWords, word) {
+	if word := normalizeKeyword(cell); isNull(cell) || slices.Contains(noWords, word) {
 		return false, true
 	} else if slices.Contains(yesWords, word) {
 		return true, true
 	}
-	set = someTime.MatchString(cell)
+	set = timePattern.MatchString(cell)
 	return set, set
 }
 
 // isSet reports whether any column of the field disabled or deleted is set.
 func (r *row) isSet(field string) (bool, error) {
 	found := false
-	for cell := range r.all(field) {
+	for cell := range r.values(field) {
 		set, ok := parseFlag(cell)
-		if !ok && !slices.Contains(inactiveWords, keyword(cell)) {
-			return false, fmt.Errorf("%s must be true, false or a time, not %q", field, directory.Cut(cell, 40))
+		if !ok && !slices.Contains(inactiveWords, normalizeKeyword(cell)) {
+			return false, fmt.Errorf("%s must be true, false or a time, not %q", field, directory.Truncate(cell, 40))
 		}
 		found = found || set || !ok
 	}
 	return found, nil
 }
 
-// inactive reports whether any column says that the person has no access.
-func (r *row) inactive() (bool, error) {
+// isInactive reports whether any column says that the person has no access.
+func (r *row) isInactive() (bool, error) {
 	inactive, err := r.isSet("disabled")
-	for cell := range r.all("active") {
+	for cell := range r.values("active") {
 		active, ok := parseActive(cell)
 		if !ok {
-			return false, fmt.Errorf("active must be true or false, not %q: correct the cell", directory.Cut(cell, 40))
+			return false, fmt.Errorf("active must be true or false, not %q: correct the cell", directory.Truncate(cell, 40))
 		}
 		inactive = inactive || !active
 	}
 	return inactive, err
 }
 
-// restricted reports whether a row is deleted or inactive.
-func (r *row) restricted() bool {
+// isRestricted reports whether a row is deleted or inactive.
+func (r *row) isRestricted() bool {
 	deleted, _ := r.isSet("deleted")
-	inactive, _ := r.inactive()
+	inactive, _ := r.isInactive()
 	return deleted || inactive
 }
 
-// unverified returns whether the table marks an address as unverified, or nil if it does not say.
-func (r *row) unverified(address string) (*bool, error) {
+// parseUnverified returns whether the table marks an address as unverified, or nil if it does not say.
+func (r *row) parseUnverified(address string) (*bool, error) {
 	listed := func(field string) bool {
-		return slices.ContainsFunc(list(r.get(field)), func(other string) bool { return directory.Fold(other) == directory.Fold(address) })
+		return slices.ContainsFunc(parseList(r.get(field)), func(other string) bool { return directory.Fold(other) == directory.Fold(address) })
 	}
 	unverified := listed("unverified_emails") || r.has("verified_emails") && !listed("verified_emails")
-	for cell := range r.all("email_verified") {
+	for cell := range r.values("email_verified") {
 		verified, ok := parseFlag(cell)
 		if !ok {
-			return nil, fmt.Errorf("email_verified must be true, false or a time, not %q", directory.Cut(cell, 40))
+			return nil, fmt.Errorf("email_verified must be true, false or a time, not %q", directory.Truncate(cell, 40))
 		}
 		unverified = unverified || !verified
 	}
@@ -120,30 +120,30 @@ func (r *row) unverified(address string) (*bool, error) {
 
 // Parts of headers, as plain returns them.
 var (
-	// otherSubject matches headers that are about something else than the account, such as mfa_enabled.
-	otherSubject = regexp.MustCompile(`mfa|2fa|2sv|otp|factor|twostep|sync|directory|password|newsletter|notification|marketing|sms|phone|marital|` +
+	// unrelatedHeader matches headers that are about something else than the account, such as mfa_enabled.
+	unrelatedHeader = regexp.MustCompile(`mfa|2fa|2sv|otp|factor|twostep|sync|directory|password|newsletter|notification|marketing|sms|phone|marital|` +
 		`^last|token|trial|timezone|province|attempts`)
-	// negated matches headers such as account_non_locked.
-	negated = regexp.MustCompile(`(non|not|un)(locked|blocked|expired|disabled|suspended|banned|deleted)`)
-	// denying matches the headers of columns that take access away if they are set.
-	denying = regexp.MustCompile(`disabl|deactiv|inactiv|suspen|block|locked|lockout|banned|^(is)?ban$|frozen|delet|remov|discard|archiv|terminat|` +
+	// negatedHeader matches headers such as account_non_locked.
+	negatedHeader = regexp.MustCompile(`(non|not|un)(locked|blocked|expired|disabled|suspended|banned|deleted)`)
+	// denyHeader matches the headers of columns that take access away if they are set.
+	denyHeader = regexp.MustCompile(`disabl|deactiv|inactiv|suspen|block|locked|lockout|banned|^(is)?ban$|frozen|delet|remov|discard|archiv|terminat|` +
 		`revok|denied|deprovision|offboard|expir|until|validto|leftat|leaver|leavedate|enddate|exitdate|unverif|unconfirm|sperr|deaktiv|inaktiv|gelöscht|austritt`)
-	// granting matches the headers of columns that take access away unless they are set.
-	granting = regexp.MustCompile(`activ(e|ated)|enabled|status|approved|allowed|verif|confirm|(can|allow|may)(login|logon|signin)|hasaccess|aktiv|actif|activo|` +
+	// allowHeader matches the headers of columns that take access away unless they are set.
+	allowHeader = regexp.MustCompile(`activ(e|ated)|enabled|status|approved|allowed|verif|confirm|(can|allow|may)(login|logon|signin)|hasaccess|aktiv|actif|activo|` +
 		`(account|user|member|lifecycle|login)state|estado|statut`)
 )
 
-// stateTest returns a function that reports whether a value in a column that is not read may restrict the account.
-func stateTest(header string) func(cell string) bool {
-	switch header = plain(header); {
-	case otherSubject.MatchString(header):
+// restrictionMatcher returns a function that reports whether a value in a column that is not read may restrict the account.
+func restrictionMatcher(header string) func(cell string) bool {
+	switch header = normalizeHeader(header); {
+	case unrelatedHeader.MatchString(header):
 		return func(string) bool { return false }
-	case denying.MatchString(header) && !negated.MatchString(header):
+	case denyHeader.MatchString(header) && !negatedHeader.MatchString(header):
 		return func(cell string) bool {
 			set, ok := parseFlag(cell)
 			return set || !ok
 		}
-	case granting.MatchString(header) || negated.MatchString(header):
+	case allowHeader.MatchString(header) || negatedHeader.MatchString(header):
 		return func(cell string) bool {
 			active, _ := parseActive(cell)
 			set, _ := parseFlag(cell)
@@ -151,17 +151,17 @@ func stateTest(header string) func(cell string) bool {
 		}
 	case header == "state": // This is usually a part of an address.
 		return func(cell string) bool {
-			word := keyword(cell)
+			word := normalizeKeyword(cell)
 			return slices.Contains(inactiveWords, word) || slices.Contains([]string{"0", "-1", "false", "pending", "invited", "closed", "expired", "frozen"}, word)
 		}
 	}
-	return func(cell string) bool { return slices.Contains(inactiveWords, keyword(cell)) }
+	return func(cell string) bool { return slices.Contains(inactiveWords, normalizeKeyword(cell)) }
 }
 
-// likelyField returns the field to suggest for a column that is not read. The wrong one would invert its values.
-func likelyField(header string) string {
-	switch header = plain(header); {
-	case denying.MatchString(header) && !negated.MatchString(header):
+// suggestField returns the field to suggest for a column that is not read. The wrong one would invert its values.
+func suggestField(header string) string {
+	switch header = normalizeHeader(header); {
+	case denyHeader.MatchString(header) && !negatedHeader.MatchString(header):
 		return "disabled"
 	case strings.Contains(header, "verif") || strings.Contains(header, "confirm"):
 		return "email_verified"

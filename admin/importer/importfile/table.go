@@ -19,8 +19,8 @@ import (
 	"domicile/text"
 )
 
-// fields are the fields of a table, each with its alternative headers. Headers are compared without case, spaces and punctuation.
-var fields = map[string]string{
+// fieldAliases are the fields of a table, each with its alternative headers. Headers are compared without case, spaces and punctuation.
+var fieldAliases = map[string]string{
 	"id":              "userid personid referenceid uid",
 	"email":           "mail emailaddress mailaddress useremail primaryemail workemail emailadresse",
 	"name":            "displayname fullname anzeigename",
@@ -68,14 +68,14 @@ var fields = map[string]string{
 // Fields lists the names of the fields of a table.
 func Fields() []string {
 	var names []string
-	for name := range fields {
+	for name := range fieldAliases {
 		names = append(names, name)
 	}
 	slices.Sort(names)
 	return names
 }
 
-func plain(header string) string {
+func normalizeHeader(header string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
 			return unicode.ToLower(r)
@@ -100,7 +100,7 @@ func (p *Plan) decode(file File) ([]byte, error) {
 		}
 		decoded = append(decoded, line...)
 	}
-	p.leaveOut(Source{Where: file.Name}, "the file is not UTF-8 and was read as Windows-1252: if names look wrong, save it as UTF-8")
+	p.addNote(Source{Where: file.Name}, "the file is not UTF-8 and was read as Windows-1252: if names look wrong, save it as UTF-8")
 	return decoded, nil
 }
 
@@ -115,8 +115,8 @@ type table struct {
 // has reports whether the table has a field.
 func (t *table) has(field string) bool { return t.columns[field] != nil }
 
-// reads reports whether a column is that of a field.
-func (t *table) reads(column int) bool {
+// isMapped reports whether a column is that of a field.
+func (t *table) isMapped(column int) bool {
 	for _, columns := range t.columns {
 		if slices.Contains(columns, column) {
 			return true
@@ -125,8 +125,8 @@ func (t *table) reads(column int) bool {
 	return false
 }
 
-// ignores reports whether a row is empty or repeats the header.
-func (t *table) ignores(cells []string) bool {
+// shouldSkip reports whether a row is empty or repeats the header.
+func (t *table) shouldSkip(cells []string) bool {
 	return !slices.ContainsFunc(cells, hasText) || slices.Equal(cells, t.header)
 }
 
@@ -141,14 +141,14 @@ type row struct {
 
 // get returns the value of a field's first column.
 func (r *row) get(field string) string {
-	for cell := range r.all(field) {
+	for cell := range r.values(field) {
 		return cell
 	}
 	return ""
 }
 
-// all iterates over the values of a field's columns.
-func (r *row) all(field string) iter.Seq[string] {
+// values iterates over the values of a field's columns.
+func (r *row) values(field string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, i := range r.columns[field] {
 			cell := cellAt(r.cells, i)
@@ -199,69 +199,69 @@ func newReader(content []byte, separator rune) *csv.Reader {
 // readTable picks the separator and header line with the most known columns, and reads the rows below.
 func (p *Plan) readTable(name string, content []byte) error {
 	separators := ",;\t|"
-	if named := separatorLine.FindSubmatch(content); named != nil {
-		separators = string(named[1])
+	if match := separatorLine.FindSubmatch(content); match != nil {
+		separators = string(match[1])
 	}
 	var separator rune
-	most, above := 0, 0
+	maxColumns, headerRow := 0, 0
 	for _, candidate := range separators {
 		r := newReader(content, candidate)
 		for i := range maxTitleRows {
 			header, _ := r.Read()
-			if columns, _ := p.columnsOf(header); len(columns) > most {
-				separator, most, above = candidate, len(columns), i
+			if columns, _ := p.mapColumns(header); len(columns) > maxColumns {
+				separator, maxColumns, headerRow = candidate, len(columns), i
 			}
 		}
 	}
-	if most == 0 {
+	if maxColumns == 0 {
 		return errors.New("there is no header with a column such as email, team or organization; name yours like --column email=Contact")
 	}
 	t := &table{file: name}
-	rows := func() *csv.Reader {
+	newRowReader := func() *csv.Reader {
 		r := newReader(content, separator)
-		for range above + 1 {
+		for range headerRow + 1 {
 			t.header, _ = r.Read()
 		}
 		return r
 	}
-	r := rows()
+	r := newRowReader()
 	var err error
-	if t.columns, err = p.columnsOf(t.header); err != nil {
+	if t.columns, err = p.mapColumns(t.header); err != nil {
 		return err
 	}
 	if err := p.checkHeader(t); err != nil {
 		return err
 	}
-	if err := p.survey(t, r); err != nil {
+	if err := p.scanColumns(t, r); err != nil {
 		return err
 	}
-	return p.readRows(t, rows())
+	return p.readRows(t, newRowReader())
 }
 
 func (p *Plan) readRows(t *table, r *csv.Reader) error {
 	for {
 		cells, err := r.Read()
-		broken, _ := errors.AsType[*csv.ParseError](err)
+		parseErr, _ := errors.AsType[*csv.ParseError](err)
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, csv.ErrBareQuote):
-			p.refuse(Source{Where: fmt.Sprint(t.file, ":", broken.StartLine)}, errors.New("a cell with a quotation mark must stand in quotation marks"))
+			p.reject(Source{Where: fmt.Sprint(t.file, ":", parseErr.StartLine)}, errors.New("a cell with a quotation mark must stand in quotation marks"))
 			continue
-		case broken != nil: // it may have swallowed the rows behind it
-			return fmt.Errorf("line %d has a quotation mark that is not closed, or text behind it", broken.StartLine)
+		case parseErr != nil: // it may have swallowed the rows behind it
+			return fmt.Errorf("line %d has a quotation mark that is not closed, or text behind it", parseErr.StartLine)
 		case err != nil:
 			return err
 		}
 		line, _ := r.FieldPos(0)
 		next := &row{t, fmt.Sprint(t.file, ":", line), cells}
 		switch {
-		case t.ignores(cells):
+		case t.shouldSkip(cells):
 		case len(cells) > len(t.header) && slices.ContainsFunc(cells[len(t.header):], hasText):
-			p.refuse(next.source(), errors.New("the row has more cells than the header: put a cell with a separator in quotation marks"))
+			p.reject(next.source(), errors.New("the row has more cells than the header: put a cell with a separator in quotation marks"))
 		default:
 			if err := p.addRow(next); err != nil {
-				p.refuse(next.source(), err)
+				p.reject(next.source(), err)
 			}
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 // Receiver returns a handler that passes on messages with a valid Standard Webhooks signature that is at most five minutes old. The
 // secret comes from seal.RandomText; take must be safe for concurrent use.
-func Receiver(secret string, take func(phone.Message)) http.Handler {
+func Receiver(secret string, handle func(phone.Message)) http.Handler {
 	key, _ := base64.RawURLEncoding.DecodeString(secret)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4<<10))
@@ -26,8 +26,8 @@ func Receiver(secret string, take func(phone.Message)) http.Handler {
 		mac := hmac.New(sha256.New, key)
 		_, _ = io.WriteString(mac, r.Header.Get("webhook-id")+"."+r.Header.Get("webhook-timestamp")+"."+string(body))
 		want := "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))
-		at, _ := strconv.ParseInt(r.Header.Get("webhook-timestamp"), 10, 64)
-		if !hmac.Equal([]byte(want), []byte(r.Header.Get("webhook-signature"))) || time.Since(time.Unix(at, 0)).Abs() > 5*time.Minute {
+		timestamp, _ := strconv.ParseInt(r.Header.Get("webhook-timestamp"), 10, 64)
+		if !hmac.Equal([]byte(want), []byte(r.Header.Get("webhook-signature"))) || time.Since(time.Unix(timestamp, 0)).Abs() > 5*time.Minute {
 			http.Error(w, "the signature is not right", http.StatusUnauthorized)
 			return
 		}
@@ -36,7 +36,7 @@ func Receiver(secret string, take func(phone.Message)) http.Handler {
 			http.Error(w, "the message cannot be read", http.StatusBadRequest)
 			return
 		}
-		take(m)
+		handle(m)
 		w.WriteHeader(http.StatusNoContent)
 	})
 }

@@ -8,26 +8,26 @@ import (
 
 func newAppCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := noun[api.CreatedApplication]{
+	n := resource[api.CreatedApplication]{
 		target: t, columns: "NAME name, REDIRECT URIS redirect_uris, PUBLIC public, ROTATING rotating, CREATED created_at, CLIENT ID id",
-		none: "No applications.", first: "client id, client secret, issuer",
+		emptyText: "No applications.", firstRows: "client id, client secret, issuer",
 	}
-	rotate := show(n, "rotate-secret", do.RotateApplicationSecret, "Give an application a new secret, this once")
+	rotate := newShowCommand(n, "rotate-secret", do.RotateApplicationSecret, "Give an application a new secret, this once")
 	rotate.Long = "Gives an application a new secret. The secret before stays good, so that the application can be given the new one\n" +
 		"without a pause; rotate-secret --finish then refuses it."
 	finish, run := rotate.Flags().Bool("finish", false, "refuse the secret before"), rotate.RunE
 	rotate.RunE = func(cmd *cobra.Command, args []string) error {
 		if *finish {
-			return n.show(cmd, do.FinishApplicationRotation.Row, args, nil)
+			return n.show(cmd, do.FinishApplicationRotation.Spec, args, nil)
 		}
 		return run(cmd, args)
 	}
-	return group("app", "Your own applications, which ask who is signed in", t,
-		show(n, "create", do.CreateApplication, "Register an application and show its secret, this once",
+	return newCommandGroup("app", "Your own applications, which ask who is signed in", t,
+		newShowCommand(n, "create", do.CreateApplication, "Register an application and show its secret, this once",
 			"domicile app create --name Billing --redirect-uri https://billing.example.com/callback"),
-		list(n, "list", do.ListApplications, "List the region's applications"),
-		show(n, "get", do.GetApplication, "Show an application"),
-		show(n, "update", do.UpdateApplication, "Change an application; what no flag names stays",
+		newListCommand(n, "list", do.ListApplications, "List the region's applications"),
+		newShowCommand(n, "get", do.GetApplication, "Show an application"),
+		newShowCommand(n, "update", do.UpdateApplication, "Change an application; what no flag names stays",
 			"domicile app update CLIENT-ID --backchannel-logout-uri https://billing.example.com/logout"),
-		say(t, "delete", do.DeleteApplication, "", "Application %s is deleted."), rotate)
+		newActionCommand(t, "delete", do.DeleteApplication, "", "Application %s is deleted."), rotate)
 }

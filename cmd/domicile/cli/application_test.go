@@ -9,71 +9,71 @@ import (
 	"domicile/internal/api"
 )
 
-func TestApp(t *testing.T) {
+func TestApp_createsUpdatesRotatesAndDeletes(t *testing.T) {
 	s := newShell(t)
 	if out := s.run("app", "list"); out != "No applications.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
-	s.fails(2, "--redirect-uri", "app", "create", "--name", "Billing")
-	s.fails(1, "must be https", "app", "create", "--name", "Billing", "--redirect-uri", "http://billing.example/")
-	var made, changed, rotated api.CreatedApplication
-	s.json(&made, "app", "create", "--name", "Billing", "--redirect-uri", "https://billing.example/callback",
+	s.expectError(2, "--redirect-uri", "app", "create", "--name", "Billing")
+	s.expectError(1, "must be https", "app", "create", "--name", "Billing", "--redirect-uri", "http://billing.example/")
+	var created, changed, rotated api.CreatedApplication
+	s.runJSON(&created, "app", "create", "--name", "Billing", "--redirect-uri", "https://billing.example/callback",
 		"--post-logout-uri", "https://billing.example/")
-	if made.Secret == "" || made.Issuer != "https://us.example.com/oidc" {
-		t.Fatalf("made %+v", made)
+	if created.Secret == "" || created.Issuer != "https://us.example.com/oidc" {
+		t.Fatalf("made %+v", created)
 	}
-	if list := s.run("app", "list"); strings.Contains(list, string(made.Secret)) || !strings.Contains(list, "Billing  https://billing.example/callback") {
+	if list := s.run("app", "list"); strings.Contains(list, string(created.Secret)) || !strings.Contains(list, "Billing  https://billing.example/callback") {
 		t.Fatalf("listed\n%s", list)
 	}
-	s.json(&changed, "app", "update", made.ID, "--backchannel-logout-uri", "https://billing.example/logout")
+	s.runJSON(&changed, "app", "update", created.ID, "--backchannel-logout-uri", "https://billing.example/logout")
 	if changed.Name != "Billing" || len(changed.LogoutURIs) != 1 || changed.BackChannelURI == "" {
 		t.Fatalf("what no flag names has changed: %+v", changed)
 	}
-	s.json(&changed, "app", "update", made.ID, "--post-logout-uri", "https://new.example/")
+	s.runJSON(&changed, "app", "update", created.ID, "--post-logout-uri", "https://new.example/")
 	if help := s.run("app", "update", "--help"); !slices.Equal(changed.LogoutURIs, []string{"https://new.example/"}) || !strings.Contains(help, "replaces those that are there") {
 		t.Fatalf("a list is %q after\n%s", changed.LogoutURIs, help)
 	}
-	s.fails(1, "initiate_login_uri", "app", "update", made.ID, "--default")
-	s.fails(1, "must be https", "app", "update", made.ID, "--initiate-login-uri", "http://billing.example/login")
-	s.json(&changed, "app", "update", made.ID, "--initiate-login-uri", "https://billing.example/login", "--default")
+	s.expectError(1, "initiate_login_uri", "app", "update", created.ID, "--default")
+	s.expectError(1, "must be https", "app", "update", created.ID, "--initiate-login-uri", "http://billing.example/login")
+	s.runJSON(&changed, "app", "update", created.ID, "--initiate-login-uri", "https://billing.example/login", "--default")
 	if !changed.Default || changed.InitiateURI != "https://billing.example/login" || changed.BackChannelURI == "" {
 		t.Fatalf("where signing in begins is %+v", changed)
 	}
-	s.json(&rotated, "app", "rotate-secret", made.ID)
-	if rotated.Secret == "" || rotated.Secret == made.Secret || !rotated.Rotating {
+	s.runJSON(&rotated, "app", "rotate-secret", created.ID)
+	if rotated.Secret == "" || rotated.Secret == created.Secret || !rotated.Rotating {
 		t.Fatalf("rotated %+v", rotated)
 	}
-	s.fails(1, "is not finished", "app", "rotate-secret", made.ID)
-	if out := s.run("app", "rotate-secret", made.ID, "--finish"); !regexp.MustCompile(`rotating +no`).MatchString(out) || strings.Contains(out, "client secret") {
+	s.expectError(1, "is not finished", "app", "rotate-secret", created.ID)
+	if out := s.run("app", "rotate-secret", created.ID, "--finish"); !regexp.MustCompile(`rotating +no`).MatchString(out) || strings.Contains(out, "client secret") {
 		t.Fatalf("finished\n%s", out)
 	}
-	if out := s.run("app", "get", made.ID); !strings.Contains(out, "https://billing.example/logout") || strings.Contains(out, "client secret") {
+	if out := s.run("app", "get", created.ID); !strings.Contains(out, "https://billing.example/logout") || strings.Contains(out, "client secret") {
 		t.Fatalf("shown\n%s", out)
 	}
-	s.run("app", "delete", made.ID)
-	s.fails(1, "there is no application", "app", "get", made.ID)
+	s.run("app", "delete", created.ID)
+	s.expectError(1, "there is no application", "app", "get", created.ID)
 	var public api.CreatedApplication
-	s.json(&public, "app", "create", "--name", "SPA", "--redirect-uri", "https://spa.example/", "--public")
+	s.runJSON(&public, "app", "create", "--name", "SPA", "--redirect-uri", "https://spa.example/", "--public")
 	if public.Secret != "" || !public.Public {
 		t.Fatalf("public %+v", public)
 	}
 }
 
-func TestApp_tokens(t *testing.T) {
+func TestApp_setsTokenOptions(t *testing.T) {
 	s := newShell(t)
 	create := []string{"app", "create", "--name", "Phone", "--redirect-uri", "com.example.app:/callback"}
-	s.fails(1, "only a public application", create...)
+	s.expectError(1, "only a public application", create...)
 	var a api.CreatedApplication
-	s.json(&a, append(create, "--public")...)
+	s.runJSON(&a, append(create, "--public")...)
 	if a.Algorithm != "ES256" || a.RefreshTokens {
 		t.Fatalf("made %+v", a)
 	}
 	s.run("app", "update", a.ID, "--id-token-algorithm", "rs256", "--refresh-tokens")
-	s.json(&a, "app", "update", a.ID, "--name", "Telephone")
+	s.runJSON(&a, "app", "update", a.ID, "--name", "Telephone")
 	if a.Algorithm != "RS256" || !a.RefreshTokens {
 		t.Fatalf("chosen %+v", a)
 	}
-	s.json(&a, "app", "update", a.ID, "--id-token-algorithm", "ES256", "--refresh-tokens=false")
+	s.runJSON(&a, "app", "update", a.ID, "--id-token-algorithm", "ES256", "--refresh-tokens=false")
 	if a.Algorithm != "ES256" || a.RefreshTokens {
 		t.Fatalf("taken back %+v", a)
 	}

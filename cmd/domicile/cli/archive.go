@@ -24,9 +24,9 @@ import (
 const maxEnvelope = 1 << 20
 
 // readArchive passes each part of an archive to take, shows progress, and returns the index.
-func readArchive(cmd *cobra.Command, in io.Reader, take func(part *api.Envelope) error) (index api.Envelope, err error) {
-	read, shown := &counted{Reader: in}, time.Now()
-	lines := bufio.NewScanner(read)
+func readArchive(cmd *cobra.Command, in io.Reader, handle func(part *api.Envelope) error) (index api.Envelope, err error) {
+	counter, lastProgress := &countingReader{Reader: in}, time.Now()
+	lines := bufio.NewScanner(counter)
 	lines.Buffer(nil, maxEnvelope)
 	for n := 1; lines.Scan(); n++ {
 		var e api.Envelope
@@ -39,51 +39,51 @@ func readArchive(cmd *cobra.Command, in io.Reader, take func(part *api.Envelope)
 		case e.Kind != api.EnvelopePart:
 			return e, nil
 		}
-		if err := take(&e); err != nil {
+		if err := handle(&e); err != nil {
 			return index, err
 		}
-		if time.Since(shown) > time.Second {
-			cmd.PrintErrf("  %d parts, %s\n", n, bytesOf(read.size))
-			shown = time.Now()
+		if time.Since(lastProgress) > time.Second {
+			cmd.PrintErrf("  %d parts, %s\n", n, formatBytes(counter.size))
+			lastProgress = time.Now()
 		}
 	}
 	return index, errors.Join(errors.New("the archive ends before its index: it is cut off, or not an archive"), lines.Err())
 }
 
-// askAbout runs an operation on an organization, which the path names by id.
-func askAbout[In, Out any](ctx context.Context, c *client, o api.Operation[In, Out], id string, in any) (out Out, err error) {
-	method, path, _ := strings.Cut(o.Address(url.PathEscape(id), url.PathEscape(id)), " ")
+// callForOrganization runs an operation on an organization, which the path names by id.
+func callForOrganization[In, Out any](ctx context.Context, c *client, o api.Operation[In, Out], id string, in any) (out Out, err error) {
+	method, path, _ := strings.Cut(o.Endpoint(url.PathEscape(id), url.PathEscape(id)), " ")
 	err = c.call(ctx, method, path, in, &out)
 	return out, err
 }
 
-// archive begins to download the archive of an organization.
-func (c *client) archive(ctx context.Context, id string, order api.ArchiveOrder) (io.ReadCloser, error) {
-	_, path, _ := strings.Cut(api.Do.CreateArchive.Address(id, ""), " ")
+// openArchive begins to download the archive of an organization.
+func (c *client) openArchive(ctx context.Context, id string, order api.ArchiveOrder) (io.ReadCloser, error) {
+	_, path, _ := strings.Cut(api.Do.CreateArchive.Endpoint(id, ""), " ")
 	return c.download(ctx, http.MethodPost, path, order)
 }
 
-// upload sends the parts of an archive that the cluster does not have yet, and returns the index.
-func (c *client) upload(cmd *cobra.Command, archive io.Reader) (api.Envelope, error) {
+// uploadArchive sends the parts of an archive that the cluster does not have yet, and returns the index.
+func (c *client) uploadArchive(cmd *cobra.Command, archive io.Reader) (api.Envelope, error) {
 	uploads, ctx := errgroup.WithContext(cmd.Context())
-	uploads.SetLimit(partsAtOnce)
-	var has api.ArchiveParts
+	uploads.SetLimit(maxConcurrentUploads)
+	var existing api.ArchiveParts
 	index, err := readArchive(cmd, archive, func(part *api.Envelope) (err error) {
-		if has.Parts == nil {
-			if has, err = askAbout(ctx, c, api.Do.ListArchiveParts, part.Organization, nil); err != nil {
+		if existing.Parts == nil {
+			if existing, err = callForOrganization(ctx, c, api.Do.ListArchiveParts, part.Organization, nil); err != nil {
 				return err
 			}
 		}
-		if !slices.Contains(has.Parts, part.Part) {
+		if !slices.Contains(existing.Parts, part.Part) {
 			uploads.Go(func() error { return c.call(ctx, http.MethodPost, api.Do.AddArchivePart.Path, part, nil) })
 		}
 		return ctx.Err()
 	})
-	if failed := uploads.Wait(); failed != nil {
-		return index, failed
+	if uploadErr := uploads.Wait(); uploadErr != nil {
+		return index, uploadErr
 	}
 	return index, err
 }
 
-// partsAtOnce is small because the writes of other organizations queue behind the parts.
-const partsAtOnce = 4
+// maxConcurrentUploads is small because the writes of other organizations queue behind the parts.
+const maxConcurrentUploads = 4

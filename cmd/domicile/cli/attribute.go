@@ -9,15 +9,15 @@ import (
 )
 
 func newOrgAttributesCommand(t *target) *cobra.Command {
-	n := noun[api.Attribute]{
-		target: t, columns: "ATTRIBUTE name, WITHHELD withheld, LISTED FOR", computed: map[string]func(*api.Attribute) string{"LISTED FOR": recipientsOf},
+	n := resource[api.Attribute]{
+		target: t, columns: "ATTRIBUTE name, WITHHELD withheld, LISTED FOR", computed: map[string]func(*api.Attribute) string{"LISTED FOR": formatRecipients},
 	}
-	cmd := list(n, "attributes", api.Do.ListAttributes, "")
+	cmd := newListCommand(n, "attributes", api.Do.ListAttributes, "")
 	cmd.Example = "domicile org attributes acme\ndomicile org update acme --withhold manager,employee_number"
 	return cmd
 }
 
-func recipientsOf(a *api.Attribute) string {
+func formatRecipients(a *api.Attribute) string {
 	var all []string
 	if a.Profile {
 		all = append(all, "all applications")
@@ -29,9 +29,9 @@ func recipientsOf(a *api.Attribute) string {
 }
 
 func newUserAttributesCommand(t *target) *cobra.Command {
-	n := noun[api.UserAttribute]{
-		target: t, columns: "ATTRIBUTE name, VALUE", none: "No attributes, or all are withheld.",
+	n := resource[api.UserAttribute]{
+		target: t, columns: "ATTRIBUTE name, VALUE", emptyText: "No attributes, or all are withheld.",
 		computed: map[string]func(*api.UserAttribute) string{"VALUE": (*api.UserAttribute).Text},
 	}
-	return list(n, "attributes", api.Do.ListUserAttributes, "")
+	return newListCommand(n, "attributes", api.Do.ListUserAttributes, "")
 }

@@ -22,18 +22,18 @@ const noBackups = "There are no backups yet."
 
 func newBackupCommand() *cobra.Command {
 	t := new(target)
-	return group("backup", "Encrypted backups of a region", t,
+	return newCommandGroup("backup", "Encrypted backups of a region", t,
 		newBackupCreateCommand(t), newBackupNowCommand(t), newBackupListCommand(t), newBackupGetCommand(t), newBackupVerifyCommand(t),
-		show(noun[api.LastBackup]{target: t, more: warningRows}, "last", api.Do.GetLastBackup,
+		newShowCommand(resource[api.LastBackup]{target: t, extraRows: warningRows}, "last", api.Do.GetLastBackup,
 			"Show when and by whom the region was last backed up, and the size of the backup"),
 		newBackupProbeCommand(t), newBackupStartOverCommand(t))
 }
 
 // backupWarnings explains the codes of api.BackupWarning.
 var backupWarnings = map[string]string{
-	api.BackupOnDataVolume:   backup.DataVolumeWarning,
-	string(backup.Unchecked): "backups are stopped, because the leader cannot check the backup location: run domicile backup probe there",
-	string(backup.EarlierBackups): "backups are stopped, because the location has backups of an earlier region: " +
+	api.BackupOnDataVolume:         backup.DataVolumeWarning,
+	string(backup.ReasonUnchecked): "backups are stopped, because the leader cannot check the backup location: run domicile backup probe there",
+	string(backup.ReasonEarlierBackups): "backups are stopped, because the location has backups of an earlier region: " +
 		"restore that with domicile restore, or go on without it with domicile backup start-over",
 }
 
@@ -45,17 +45,17 @@ func warningRows(last *api.LastBackup) (rows [][]string) {
 }
 
 func newBackupListCommand(t *target) *cobra.Command {
-	kept := noun[api.Backup]{target: t, columns: "TAKEN taken_at, NAME name", none: noBackups}
-	cmd := list(kept, "list", api.Do.ListBackups, "List the backups that the region keeps by schedule, newest first")
+	n := resource[api.Backup]{target: t, columns: "TAKEN taken_at, NAME name", emptyText: noBackups}
+	cmd := newListCommand(n, "list", api.Do.ListBackups, "List the backups that the region keeps by schedule, newest first")
 	cmd.Long = cmd.Short + ". With --config it reads the backup location itself,\nalso while the region is down, and shows what each backup is of."
 	file := cmd.Flags().String("config", "", configUsage)
-	fromRegion := cmd.RunE
+	listFromRegion := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *file != "" {
-			return listLocation(cmd, t, *file)
+			return listBackupsInLocation(cmd, t, *file)
 		}
 		defer showWaiting(cmd.ErrOrStderr(), "the region to list its backups")()
-		return fromRegion(cmd, args)
+		return listFromRegion(cmd, args)
 	}
 	return cmd
 }
@@ -63,7 +63,7 @@ func newBackupListCommand(t *target) *cobra.Command {
 func newBackupCreateCommand(t *target) *cobra.Command {
 	var file, keyring string
 	cmd := &cobra.Command{
-		Use: "create", Short: "Write an encrypted backup of a running region to a file", Args: Arguments(cobra.NoArgs),
+		Use: "create", Short: "Write an encrypted backup of a running region to a file", Args: ValidateArgs(cobra.NoArgs),
 		Long: "Writes an encrypted backup with every change that was acknowledged before. The file appears under its name once it\n" +
 			"is complete and on disk, and replaces an older one. With --keyring it is verified first. --out - writes to\n" +
 			"standard output, and a pipe or device gets the backup as it arrives: it is good where the exit status is 0. Keep it\n" +
@@ -87,8 +87,8 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 			}
 			var size int64
 			var summary *storage.BackupSummary
-			notes, err := writeOut(cmd, file, func(w io.Writer) error {
-				size, summary, err = c.backup(cmd.Context(), w, ring)
+			messages, err := writeOutput(cmd, file, func(w io.Writer) error {
+				size, summary, err = c.downloadBackup(cmd.Context(), w, ring)
 				return err
 			})
 			if err != nil {
@@ -96,10 +96,10 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 			}
 			if summary != nil {
 				report := newBackupReport(file, size, *summary)
-				return t.print(notes, report, report.table())
+				return t.print(messages, report, report.table())
 			}
-			return t.print(notes, map[string]any{"file": file, "size": size, "verified": false}, table{rows: [][]string{
-				{"file", file}, {"size", bytesOf(size)}, {"verified", "no: give --keyring, or run domicile backup verify"},
+			return t.print(messages, map[string]any{"file": file, "size": size, "verified": false}, table{rows: [][]string{
+				{"file", file}, {"size", formatBytes(size)}, {"verified", "no: give --keyring, or run domicile backup verify"},
 			}})
 		},
 	}
@@ -108,37 +108,37 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// backup writes the region's backup to w, and verifies it on the way if there is a key ring.
-func (c *client) backup(ctx context.Context, w io.Writer, ring *seal.Keyring) (size int64, summary *storage.BackupSummary, err error) {
+// downloadBackup writes the region's backup to w, and verifies it on the way if there is a key ring.
+func (c *client) downloadBackup(ctx context.Context, w io.Writer, ring *seal.Keyring) (size int64, summary *storage.BackupSummary, err error) {
 	body, err := c.open(ctx, api.Do.GetBackup.Path)
 	if err != nil {
 		return 0, nil, err
 	}
 	defer body.Close()
-	sent := &counted{Reader: body}
-	copied := io.TeeReader(sent, w)
+	counter := &countingReader{Reader: body}
+	copied := io.TeeReader(counter, w)
 	if ring != nil {
-		found, err := storage.VerifyBackup(bufio.NewReader(copied), ring)
+		verified, err := storage.VerifyBackup(bufio.NewReader(copied), ring)
 		if err != nil {
 			_, _ = io.Copy(io.Discard, body) // until then the node starts no other backup
 			return 0, nil, err
 		}
-		summary = &found
+		summary = &verified
 	}
 	if _, err := io.Copy(io.Discard, copied); err != nil {
-		return 0, nil, fmt.Errorf("the backup was cut off after %d bytes: %w", sent.size, err)
+		return 0, nil, fmt.Errorf("the backup was cut off after %d bytes: %w", counter.size, err)
 	}
-	return sent.size, summary, nil
+	return counter.size, summary, nil
 }
 
-// counted counts the bytes that are read.
-type counted struct {
+// countingReader counts the bytes that are read.
+type countingReader struct {
 	io.Reader
 	size int64
 }
 
 // Read implements io.Reader.
-func (c *counted) Read(p []byte) (int, error) {
+func (c *countingReader) Read(p []byte) (int, error) {
 	n, err := c.Reader.Read(p)
 	c.size += int64(n)
 	return n, err
@@ -147,7 +147,7 @@ func (c *counted) Read(p []byte) (int, error) {
 func newBackupVerifyCommand(t *target) *cobra.Command {
 	var keyring, file string
 	cmd := &cobra.Command{
-		Use: "verify FILE|NAME|TIME|latest", Short: "Prove that a backup restores, and say what is in it", Args: Arguments(cobra.ExactArgs(1)),
+		Use: "verify FILE|NAME|TIME|latest", Short: "Prove that a backup restores, and say what is in it", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Long: "Reads a backup to its end, - for standard input, and restores it into memory, without a running region. It takes the\n" +
 			"memory that a node of the region takes. With --keyring the backup is a file. With --config it is in the backup location,\n" +
 			"and a time selects the last one before it.",
@@ -158,23 +158,23 @@ func newBackupVerifyCommand(t *target) *cobra.Command {
 				return Usagef("say --keyring FILE for a file, or --config FILE for a backup in the backup location")
 			}
 			if file != "" {
-				return verifyInLocation(cmd, t, file, args[0])
+				return verifyBackupInLocation(cmd, t, file, args[0])
 			}
 			ring, err := seal.LoadKeyring(keyring)
 			if err != nil {
 				return err
 			}
-			f, err := openOr(args[0], cmd.InOrStdin())
+			f, err := openFileOrStdin(args[0], cmd.InOrStdin())
 			if err != nil {
 				return err
 			}
 			defer f.Close()
-			read := &counted{Reader: f}
-			summary, err := storage.VerifyBackup(bufio.NewReader(read), ring)
+			counter := &countingReader{Reader: f}
+			summary, err := storage.VerifyBackup(bufio.NewReader(counter), ring)
 			if err != nil {
 				return err
 			}
-			report := newBackupReport(args[0], read.size, summary)
+			report := newBackupReport(args[0], counter.size, summary)
 			return t.print(cmd.OutOrStdout(), report, report.table())
 		},
 	}
@@ -225,7 +225,7 @@ func (r backupReport) table() table {
 	if r.Name != "" && r.Name != r.File {
 		rows = append(rows, []string{"backup", r.Name})
 	}
-	rows = append(rows, []string{"size", bytesOf(r.Size)}, []string{"verified", "yes"})
+	rows = append(rows, []string{"size", formatBytes(r.Size)}, []string{"verified", "yes"})
 	return table{rows: append(rows, r.rows()...)}
 }
 
@@ -238,4 +238,4 @@ func (r ledgerReport) rows() [][]string {
 	}
 }
 
-func bytesOf(n int64) string { return strconv.FormatInt(n, 10) + " bytes" }
+func formatBytes(n int64) string { return strconv.FormatInt(n, 10) + " bytes" }

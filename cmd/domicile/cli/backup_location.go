@@ -20,30 +20,30 @@ import (
 	"domicile/internal/seal"
 )
 
-// location is the backup location that a node's configuration names. Its commands need no running region.
-type location struct {
+// backupLocation is the backup location that a node's configuration names. Its commands need no running region.
+type backupLocation struct {
 	store   *backup.Store
 	keyring *seal.Keyring
 }
 
 const configUsage = "configuration `file` of a node, which names the backup location"
 
-func openLocation(ctx context.Context, file string) (location, error) {
+func openBackupLocation(ctx context.Context, file string) (backupLocation, error) {
 	if file == "" {
-		return location{}, Usagef("say which backup location: --config FILE")
+		return backupLocation{}, Usagef("say which backup location: --config FILE")
 	}
 	cfg, err := config.Load(file)
 	if err != nil {
-		return location{}, err
+		return backupLocation{}, err
 	}
 	store, keyring, err := node.OpenBackups(ctx, cfg)
-	return location{store, keyring}, err
+	return backupLocation{store, keyring}, err
 }
 
 // find selects a backup, and warns if it may be of the wrong region.
-func (l location) find(cmd *cobra.Command, wanted string) (backup.Backup, *backup.Doubt, error) {
-	stop := showWaiting(cmd.ErrOrStderr(), l.store.Place)
-	found, doubt, err := l.store.Select(cmd.Context(), wanted)
+func (l backupLocation) find(cmd *cobra.Command, selector string) (backup.Backup, *backup.Discontinuity, error) {
+	stop := showWaiting(cmd.ErrOrStderr(), l.store.Location)
+	found, doubt, err := l.store.Select(cmd.Context(), selector)
 	stop()
 	if doubt != nil {
 		cmd.PrintErrln("warning:", doubt)
@@ -52,15 +52,15 @@ func (l location) find(cmd *cobra.Command, wanted string) (backup.Backup, *backu
 }
 
 // read passes a backup to f, and shows how far f has read it.
-func (l location) read(cmd *cobra.Command, name string, f func(*download) error) error {
-	d := &download{open: func() (io.ReadCloser, error) { return l.store.Place.Open(cmd.Context(), name) }}
-	defer showProgress(cmd.ErrOrStderr(), func() string { return fmt.Sprintf("reading %s: %s", name, bytesOf(d.offset.Load())) })()
+func (l backupLocation) read(cmd *cobra.Command, name string, f func(*backupReader) error) error {
+	d := &backupReader{open: func() (io.ReadCloser, error) { return l.store.Location.Open(cmd.Context(), name) }}
+	defer showProgress(cmd.ErrOrStderr(), func() string { return fmt.Sprintf("reading %s: %s", name, formatBytes(d.offset.Load())) })()
 	defer d.close()
 	return f(d)
 }
 
-// download reads a backup from its location. It can seek only to the start, from where it downloads the backup again.
-type download struct {
+// backupReader reads a backup from its location. It can seek only to the start, from where it downloads the backup again.
+type backupReader struct {
 	open   func() (io.ReadCloser, error)
 	body   io.ReadCloser
 	offset atomic.Int64
@@ -68,7 +68,7 @@ type download struct {
 }
 
 // Read implements io.Reader.
-func (d *download) Read(p []byte) (int, error) {
+func (d *backupReader) Read(p []byte) (int, error) {
 	if d.body == nil {
 		body, err := d.open()
 		if err != nil {
@@ -82,7 +82,7 @@ func (d *download) Read(p []byte) (int, error) {
 }
 
 // Seek implements io.Seeker.
-func (d *download) Seek(offset int64, whence int) (int64, error) {
+func (d *backupReader) Seek(offset int64, whence int) (int64, error) {
 	if offset != 0 || whence != io.SeekStart {
 		return 0, errors.ErrUnsupported
 	}
@@ -91,7 +91,7 @@ func (d *download) Seek(offset int64, whence int) (int64, error) {
 	return 0, nil
 }
 
-func (d *download) close() {
+func (d *backupReader) close() {
 	if d.body != nil {
 		_ = d.body.Close()
 		d.body = nil
@@ -99,8 +99,8 @@ func (d *download) close() {
 }
 
 // verify proves that a backup restores, and copies it to w on the way.
-func (l location) verify(cmd *cobra.Command, name string, w io.Writer) (report backupReport, err error) {
-	err = l.read(cmd, name, func(d *download) error {
+func (l backupLocation) verify(cmd *cobra.Command, name string, w io.Writer) (report backupReport, err error) {
+	err = l.read(cmd, name, func(d *backupReader) error {
 		summary, err := storage.VerifyBackupOf(bufio.NewReader(io.TeeReader(d, w)), l.keyring, l.store.Identity)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
@@ -121,21 +121,21 @@ type listedBackup struct {
 	Problem string    `json:"problem,omitempty"`
 }
 
-// listLocation prints the backups in a location with what their first lines say.
-func listLocation(cmd *cobra.Command, t *target, file string) error {
-	l, err := openLocation(cmd.Context(), file)
+// listBackupsInLocation prints the backups in a location with what their first lines say.
+func listBackupsInLocation(cmd *cobra.Command, t *target, file string) error {
+	l, err := openBackupLocation(cmd.Context(), file)
 	if err != nil {
 		return err
 	}
-	stop := showWaiting(cmd.ErrOrStderr(), l.store.Place)
+	stop := showWaiting(cmd.ErrOrStderr(), l.store.Location)
 	entries, err := l.store.Inventory(cmd.Context())
 	stop()
 	if err != nil {
 		return err
 	}
-	rows, shown := []listedBackup{}, table{headers: []string{"TAKEN", "NAME", "CHANGES", "REGION FOUNDED", "NOTE"}, none: noBackups}
+	rows, tbl := []listedBackup{}, table{headers: []string{"TAKEN", "NAME", "CHANGES", "REGION FOUNDED", "NOTE"}, emptyText: noBackups}
 	for _, e := range entries {
-		row := listedBackup{Backup: api.Backup(e.Backup), Seq: e.Label.Seq, Founded: e.Label.Founded, Kept: e.Kept}
+		row := listedBackup{Backup: api.Backup(e.Backup), Seq: e.Header.Seq, Founded: e.Header.Founded, Kept: e.HasKeepFile}
 		var founded, note string
 		if !row.Founded.IsZero() {
 			founded = row.Founded.Format(time.RFC3339)
@@ -143,19 +143,19 @@ func listLocation(cmd *cobra.Command, t *target, file string) error {
 		switch {
 		case e.Err != nil:
 			row.Problem, note = e.Err.Error(), e.Err.Error()
-		case e.Kept:
+		case e.HasKeepFile:
 			note = "kept forever"
 		}
 		rows = append(rows, row)
-		shown.rows = append(shown.rows, []string{e.At.Format(time.RFC3339), e.Name, strconv.FormatUint(row.Seq, 10), orDash(founded), orDash(note)})
+		tbl.rows = append(tbl.rows, []string{e.At.Format(time.RFC3339), e.Name, strconv.FormatUint(row.Seq, 10), orDash(founded), orDash(note)})
 	}
-	return t.print(cmd.OutOrStdout(), rows, shown)
+	return t.print(cmd.OutOrStdout(), rows, tbl)
 }
 
 func newBackupGetCommand(t *target) *cobra.Command {
 	var file, out string
 	cmd := &cobra.Command{
-		Use: "get NAME|TIME|latest", Short: "Copy a backup from the backup location to a file", Args: Arguments(cobra.ExactArgs(1)),
+		Use: "get NAME|TIME|latest", Short: "Copy a backup from the backup location to a file", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Long: "Copies a backup from the directory or bucket that a node's configuration names, also while the region is down. A time selects\n" +
 			"the last backup before it. The backup is verified on the way, which takes the memory of a node, and the file appears\n" +
 			"only if it is good. --out - writes to standard output: the backup is good if the exit status is 0.",
@@ -164,7 +164,7 @@ func newBackupGetCommand(t *target) *cobra.Command {
 			if out == "" {
 				return Usagef("say where to: --out FILE")
 			}
-			l, err := openLocation(cmd.Context(), file)
+			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
 				return err
 			}
@@ -173,7 +173,7 @@ func newBackupGetCommand(t *target) *cobra.Command {
 				return err
 			}
 			var report backupReport
-			notes, err := writeOut(cmd, out, func(w io.Writer) (err error) {
+			messages, err := writeOutput(cmd, out, func(w io.Writer) (err error) {
 				report, err = l.verify(cmd, found.Name, w)
 				return err
 			})
@@ -181,7 +181,7 @@ func newBackupGetCommand(t *target) *cobra.Command {
 				return err
 			}
 			report.File = out
-			return t.print(notes, report, report.table())
+			return t.print(messages, report, report.table())
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", configUsage)
@@ -189,13 +189,13 @@ func newBackupGetCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// verifyInLocation is backup verify with --config.
-func verifyInLocation(cmd *cobra.Command, t *target, file, wanted string) error {
-	l, err := openLocation(cmd.Context(), file)
+// verifyBackupInLocation is backup verify with --config.
+func verifyBackupInLocation(cmd *cobra.Command, t *target, file, selector string) error {
+	l, err := openBackupLocation(cmd.Context(), file)
 	if err != nil {
 		return err
 	}
-	found, _, err := l.find(cmd, wanted)
+	found, _, err := l.find(cmd, selector)
 	if err != nil {
 		return err
 	}
@@ -209,26 +209,26 @@ func verifyInLocation(cmd *cobra.Command, t *target, file, wanted string) error 
 func newBackupProbeCommand(t *target) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "probe", Short: "Write, read and delete a small file in the backup location", Args: Arguments(cobra.NoArgs),
+		Use: "probe", Short: "Write, read and delete a small file in the backup location", Args: ValidateArgs(cobra.NoArgs),
 		Long: "Proves that this machine can list, write, read and delete in the backup location. Run it as the service's user on every node.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			l, err := openLocation(cmd.Context(), file)
+			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
 				return err
 			}
-			stop := showWaiting(cmd.ErrOrStderr(), l.store.Place)
+			stop := showWaiting(cmd.ErrOrStderr(), l.store.Location)
 			err = l.store.Probe(cmd.Context())
 			stop()
 			if err != nil {
 				return err
 			}
-			if l.store.OnDataVolume(cmd.Context()) {
+			if l.store.IsOnDataVolume(cmd.Context()) {
 				cmd.PrintErrln("warning:", backup.DataVolumeWarning)
 			}
-			if l.store.KeepsVersions() {
+			if l.store.IsVersioned() {
 				cmd.PrintErrln("warning:", backup.VersionsWarning)
 			}
-			return t.Done(cmd.OutOrStdout(), "wrote, read and deleted a file in %s", l.store.Place)
+			return t.PrintResult(cmd.OutOrStdout(), "wrote, read and deleted a file in %s", l.store.Location)
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", configUsage)
@@ -239,20 +239,20 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 	var file string
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "start-over", Short: "Let an empty region start although the location has backups, and keep those forever", Args: Arguments(cobra.NoArgs),
+		Use: "start-over", Short: "Let an empty region start although the location has backups, and keep those forever", Args: ValidateArgs(cobra.NoArgs),
 		Long: "Nodes without data do not bootstrap while the backup location has backups of their cluster. To get the data back, use\n" +
 			"domicile restore. Use this command only to go on WITHOUT that data. It writes a .keep file beside each backup, which is then\n" +
 			"never deleted and stops nothing. Waiting nodes bootstrap within seconds. Their backups have no such file, so the next loss\n" +
 			"of all disks stops the nodes again.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			l, err := openLocation(cmd.Context(), file)
+			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
 				return err
 			}
 			var done atomic.Int64
 			stop := func() {}
 			kept, err := l.store.StartOver(cmd.Context(), func(backups []backup.Backup) error {
-				if err := agreeToStartOver(cmd, l, backups, yes); err != nil {
+				if err := confirmStartOver(cmd, l, backups, yes); err != nil {
 					return err
 				}
 				stop = showProgress(cmd.ErrOrStderr(), func() string { return fmt.Sprintf("marked %d of %d backups", done.Load(), len(backups)) })
@@ -263,9 +263,9 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 			case err != nil:
 				return err
 			case len(kept) == 0:
-				return t.Done(cmd.OutOrStdout(), "%s has no backup that stops an empty region; nothing was changed", l.store.Place)
+				return t.PrintResult(cmd.OutOrStdout(), "%s has no backup that stops an empty region; nothing was changed", l.store.Location)
 			}
-			return t.Done(cmd.OutOrStdout(), "the backups up to %s are kept forever, and an empty region may start", kept[0].Name)
+			return t.PrintResult(cmd.OutOrStdout(), "the backups up to %s are kept forever, and an empty region may start", kept[0].Name)
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", configUsage)
@@ -273,13 +273,13 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-func agreeToStartOver(cmd *cobra.Command, l location, backups []backup.Backup, yes bool) error {
-	cmd.PrintErrf("Backups in %s: %d, the newest is %s. The new region will have NONE of their data.\n", l.store.Place, len(backups), backups[0].Name)
+func confirmStartOver(cmd *cobra.Command, l backupLocation, backups []backup.Backup, yes bool) error {
+	cmd.PrintErrf("Backups in %s: %d, the newest is %s. The new region will have NONE of their data.\n", l.store.Location, len(backups), backups[0].Name)
 	switch {
 	case yes:
 		return nil
-	case !atTerminal(cmd):
+	case !isInteractive(cmd):
 		return Usagef("nothing was changed; to go on without being asked, add --yes")
 	}
-	return ask(cmd, "Start over with an empty region?")
+	return promptYesNo(cmd, "Start over with an empty region?")
 }

@@ -27,16 +27,16 @@ import (
 	"domicile/test/port"
 )
 
-// lostNode is the configuration of a node that does not run, with a backup directory.
-type lostNode struct {
+// stoppedNode is the configuration of a node that does not run, with a backup directory.
+type stoppedNode struct {
 	t        *testing.T
 	dir      string
 	identity seal.Identity
 	keyring  *seal.Keyring
 }
 
-func newLostNode(t *testing.T) *lostNode {
-	n := &lostNode{t: t, dir: t.TempDir(), keyring: seal.GenerateKeyring()}
+func newStoppedNode(t *testing.T) *stoppedNode {
+	n := &stoppedNode{t: t, dir: t.TempDir(), keyring: seal.GenerateKeyring()}
 	ca, caKey, err := seal.NewAuthority("us", time.Now())
 	n.must(err)
 	certificate, key, err := seal.IssueNode(ca, caKey, "us-1", []string{"127.0.0.1"}, time.Now(), time.Hour)
@@ -57,75 +57,75 @@ func newLostNode(t *testing.T) *lostNode {
 	return n
 }
 
-func (n *lostNode) must(err error) {
+func (n *stoppedNode) must(err error) {
 	n.t.Helper()
 	if err != nil {
 		n.t.Fatal(err)
 	}
 }
 
-func (n *lostNode) path(name string) string { return filepath.Join(n.dir, name) }
+func (n *stoppedNode) path(name string) string { return filepath.Join(n.dir, name) }
 
-// backUp writes the backup of a new ledger of v0.11 with some changes.
-func (n *lostNode) backUp(name string, changes int) {
+// writeBackup writes the backup of a new ledger of v0.11 with some changes.
+func (n *stoppedNode) writeBackup(name string, changes int) {
 	ledger := fsmtest.New(n.t, state.Identity{Region: "us", Cluster: n.identity.Cluster}, command.EighthLevel)
 	for i := range changes {
-		ledger.Must("", &command.NoteNodes{Names: []string{fmt.Sprint("us-", i)}})
+		ledger.MustApply("", &command.NoteNodes{Names: []string{fmt.Sprint("us-", i)}})
 	}
 	view, err := ledger.View(n.t.Context(), state.Local())
 	n.must(err)
 	n.must(WriteFile(n.t.Context(), n.path(name), func(w io.Writer) error { return storage.WriteBackup(w, view, n.keyring, n.identity) }))
 }
 
-// want runs a command with the configuration, and checks its exit status and a pattern in all that it prints.
-func (n *lostNode) want(code int, pattern string, args ...string) {
+// expect runs a command with the configuration, and checks its exit status and a pattern in all that it prints.
+func (n *stoppedNode) expect(code int, pattern string, args ...string) {
 	n.t.Helper()
-	out, complaint, got := (&shell{t: n.t}).bare("", append(args, "--config", n.path("domicile.yaml"))...)
-	if got != code || !regexp.MustCompile(`(?s)`+pattern).MatchString(out+complaint) {
-		n.t.Errorf("domicile %s: exit %d, want %d and %q:\n%s%s", strings.Join(args, " "), got, code, pattern, out, complaint)
+	out, errMsg, got := (&shell{t: n.t}).runRaw("", append(args, "--config", n.path("domicile.yaml"))...)
+	if got != code || !regexp.MustCompile(`(?s)`+pattern).MatchString(out+errMsg) {
+		n.t.Errorf("domicile %s: exit %d, want %d and %q:\n%s%s", strings.Join(args, " "), got, code, pattern, out, errMsg)
 	}
 }
 
-func TestLocation_latestOfAnEmptiedRegionIsNotRestored(t *testing.T) {
+func TestRestore_rejectsLatestBackupFromEmptyRegion(t *testing.T) {
 	const real, empty = "us-20261222T200000Z.backup", "us-20261222T210000Z.backup"
-	n := newLostNode(t)
-	n.want(1, "has no backups", "restore", "--from", "latest")
-	n.backUp(real, 5)
-	n.backUp(empty, 0)
-	n.want(0, empty+` +1 .*`+real+` +6 `, "backup", "list")
+	n := newStoppedNode(t)
+	n.expect(1, "has no backups", "restore", "--from", "latest")
+	n.writeBackup(real, 5)
+	n.writeBackup(empty, 0)
+	n.expect(0, empty+` +1 .*`+real+` +6 `, "backup", "list")
 	warning := "warning: " + empty + ".*" + real
-	n.want(0, warning, "backup", "verify", "latest")
-	n.want(0, warning, "backup", "get", "latest", "--out", n.path("copy"))
-	n.want(1, "nothing was restored.*--from "+real, "restore", "--from", "latest")
+	n.expect(0, warning, "backup", "verify", "latest")
+	n.expect(0, warning, "backup", "get", "latest", "--out", n.path("copy"))
+	n.expect(1, "nothing was restored.*--from "+real, "restore", "--from", "latest")
 	if _, err := os.Stat(n.path("data")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the refused restore left a directory: %v", err)
 	}
-	n.want(0, `^file +`+real+`.*seq +6\n`, "restore", "--from", "2026-12-22T20:30:00Z")
-	n.want(1, "is not empty", "restore", "--from", empty)
+	n.expect(0, `^file +`+real+`.*seq +6\n`, "restore", "--from", "2026-12-22T20:30:00Z")
+	n.expect(1, "is not empty", "restore", "--from", empty)
 }
 
-func TestLocation_refusals(t *testing.T) {
+func TestBackupLocation_rejectsInvalidUsageAndCorruptBackups(t *testing.T) {
 	const name = "us-20261222T200000Z.backup"
-	n := newLostNode(t)
-	n.want(0, "wrote, read and deleted", "backup", "probe")
-	n.want(0, "nothing was changed", "backup", "start-over")
-	n.backUp(name, 1)
-	n.want(2, "--out FILE", "backup", "get", name)
-	n.want(2, "--keyring FILE", "backup", "verify", name, "--keyring", n.path("keyring.json"))
-	n.want(2, "one of --from", "restore", "--from", name, "--backup", n.path(name))
-	n.want(1, "has no backup", "backup", "get", "keyring.json", "--out", "-")
-	n.want(2, "--yes", "backup", "start-over")
-	n.want(0, "kept forever", "backup", "start-over", "--yes")
-	n.want(0, "kept forever", "backup", "list")
+	n := newStoppedNode(t)
+	n.expect(0, "wrote, read and deleted", "backup", "probe")
+	n.expect(0, "nothing was changed", "backup", "start-over")
+	n.writeBackup(name, 1)
+	n.expect(2, "--out FILE", "backup", "get", name)
+	n.expect(2, "--keyring FILE", "backup", "verify", name, "--keyring", n.path("keyring.json"))
+	n.expect(2, "one of --from", "restore", "--from", name, "--backup", n.path(name))
+	n.expect(1, "has no backup", "backup", "get", "keyring.json", "--out", "-")
+	n.expect(2, "--yes", "backup", "start-over")
+	n.expect(0, "kept forever", "backup", "start-over", "--yes")
+	n.expect(0, "kept forever", "backup", "list")
 
 	info, err := os.Stat(n.path(name))
 	n.must(err)
 	n.must(os.Truncate(n.path(name), info.Size()-1))
-	n.want(1, name, "backup", "get", name, "--out", n.path("copy"))
-	n.want(1, name, "restore", "--from", "latest")
-	for _, left := range []string{"copy", "data"} {
-		if _, err := os.Stat(n.path(left)); !errors.Is(err, os.ErrNotExist) {
-			t.Errorf("a damaged backup left %s: %v", left, err)
+	n.expect(1, name, "backup", "get", name, "--out", n.path("copy"))
+	n.expect(1, name, "restore", "--from", "latest")
+	for _, leftover := range []string{"copy", "data"} {
+		if _, err := os.Stat(n.path(leftover)); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("a damaged backup left %s: %v", leftover, err)
 		}
 	}
 }
@@ -133,7 +133,7 @@ func TestLocation_refusals(t *testing.T) {
 // withBackups gives a shell's region a backup directory. open is Store.Open.
 func withBackups(dir string, open func(io.Reader) (io.Reader, error)) func(*services.Parts) {
 	return func(p *services.Parts) {
-		p.Backups = &backup.Store{Place: backup.Directory{Path: dir, AnyDisk: true}, Identity: admintest.Identity, Open: open}
+		p.Backups = &backup.Store{Location: backup.Directory{Path: dir, AllowLocalDisk: true}, Identity: admintest.Identity, Open: open}
 	}
 }
 
@@ -144,36 +144,36 @@ func TestOrgRestore_doesNotWaitForAFailedLocation(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Second)
 	defer cancel()
 	for _, args := range [][]string{{"org", "restore", "acme", "--from", "2030-01-01T00:00:00Z", "--dry-run"}, {"backup", "now"}, {"backup", "list"}} {
-		if err := s.in(ctx, s.url, args...); err == nil || !strings.Contains(err.Error(), "no such file or directory") {
+		if err := s.runAt(ctx, s.url, args...); err == nil || !strings.Contains(err.Error(), "no such file or directory") {
 			t.Errorf("%q: %v", args, err)
 		}
 	}
 }
 
-// watched is an output that calls a function once it has a text.
-type watched struct {
-	text string
-	seen func()
+// watchWriter is an output that calls a function once it has a text.
+type watchWriter struct {
+	text    string
+	onMatch func()
 }
 
-func (w watched) Write(p []byte) (int, error) {
+func (w watchWriter) Write(p []byte) (int, error) {
 	if bytes.Contains(p, []byte(w.text)) {
-		w.seen()
+		w.onMatch()
 	}
 	return len(p), nil
 }
 
-// until runs a command, and calls seen when it prints a text to standard error.
-func (s *shell) until(ctx context.Context, address, text string, seen func(), args ...string) error {
+// runAndWatch runs a command, and calls seen when it prints a text to standard error.
+func (s *shell) runAndWatch(ctx context.Context, address, text string, onMatch func(), args ...string) error {
 	root := New("test")
-	root.SetErr(watched{text, seen})
-	return Execute(ctx, root, append(args, "--url", address, "--token-file", s.file))
+	root.SetErr(watchWriter{text, onMatch})
+	return Execute(ctx, root, append(args, "--url", address, "--token-file", s.tokenFile))
 }
 
-func TestClient_saysWhyItWaits(t *testing.T) {
+func TestClient_printsReasonWhileRetrying(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	busy := s.behind(func(w http.ResponseWriter, r *http.Request) bool {
+	busy := s.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Method == http.MethodGet {
 			return false
 		}
@@ -184,7 +184,7 @@ func TestClient_saysWhyItWaits(t *testing.T) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	err := s.until(ctx, busy, "waiting: the backup is still being read", cancel, "org", "restore", "acme", "--from", "any", "--dry-run")
+	err := s.runAndWatch(ctx, busy, "waiting: the backup is still being read", cancel, "org", "restore", "acme", "--from", "any", "--dry-run")
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("the command did not give its reason: %v", err)
 	}
@@ -192,16 +192,16 @@ func TestClient_saysWhyItWaits(t *testing.T) {
 
 // The backup fails only after the command has shown progress, and so after the response has begun.
 func TestBackupNow_showsProgressAndLateErrors(t *testing.T) {
-	shown, show := context.WithTimeout(t.Context(), time.Minute)
-	defer show()
+	progressSeen, markSeen := context.WithTimeout(t.Context(), time.Minute)
+	defer markSeen()
 	dir := t.TempDir()
 	s := newShell(t, withBackups(dir, func(io.Reader) (io.Reader, error) {
-		<-shown.Done()
+		<-progressSeen.Done()
 		return nil, errors.New("injected fault")
 	}))
-	err := s.until(t.Context(), s.url, "writing and verifying", show, "backup", "now")
-	if !errors.Is(shown.Err(), context.Canceled) || err == nil || !strings.Contains(err.Error(), "injected fault") {
-		t.Errorf("progress: %v; result: %v", shown.Err(), err)
+	err := s.runAndWatch(t.Context(), s.url, "writing and verifying", markSeen, "backup", "now")
+	if !errors.Is(progressSeen.Err(), context.Canceled) || err == nil || !strings.Contains(err.Error(), "injected fault") {
+		t.Errorf("progress: %v; result: %v", progressSeen.Err(), err)
 	}
 	if files, _ := filepath.Glob(filepath.Join(dir, "us-*")); len(files) > 0 {
 		t.Errorf("left %q", files)
@@ -218,29 +218,29 @@ func FuzzFollowBackup(f *testing.F) {
 	})
 }
 
-func TestManual_listsWhatWasRevokedSinceTheBackup(t *testing.T) {
+func TestManual_scriptListsRevocationsSinceBackup(t *testing.T) {
 	s := newShell(t)
 	create := func(args ...string) string {
-		var made struct {
+		var created struct {
 			ID       string `json:"id"`
 			ClientID string `json:"client_id"`
 		}
-		s.json(&made, args...)
-		if made.ID == "" {
-			return made.ClientID
+		s.runJSON(&created, args...)
+		if created.ID == "" {
+			return created.ClientID
 		}
-		return made.ID
+		return created.ID
 	}
 	acme := create("org", "create", "acme")
 	early, token, client := create("token", "create", "acme"), create("token", "create", "acme"), create("scim-client", "create", "acme")
-	key, ownKey := create("key", "create", "--name", "Region", "--right", "people:read"), create("key", "create", "--name", "Own", "--right", "people:read", "--of", "acme")
+	key, orgKey := create("key", "create", "--name", "Region", "--right", "people:read"), create("key", "create", "--name", "Own", "--right", "people:read", "--of", "acme")
 	s.run("token", "revoke", "acme", early)
 	since := time.Now().Add(time.Hour)
 	s.ledger.Stop(since)
 	s.run("token", "revoke", "acme", token)
 	s.run("scim-client", "delete", "acme", client)
 	s.run("key", "revoke", key, "--yes")
-	s.run("key", "revoke", ownKey, "--of", "acme", "--yes")
+	s.run("key", "revoke", orgKey, "--of", "acme", "--yes")
 	dir := t.TempDir()
 	s.run("audit", "export", "acme", "--out", filepath.Join(dir, "acme.jsonl"))
 	s.run("audit", "export", "--out", filepath.Join(dir, "region.jsonl"))
@@ -260,17 +260,17 @@ func TestManual_listsWhatWasRevokedSinceTheBackup(t *testing.T) {
 	for line := range strings.Lines(string(out)) {
 		got = append(got, strings.Join(strings.Fields(line)[1:], " "))
 	}
-	want := []string{"token.revoked " + acme + " " + token, "client.deleted " + acme + " " + client, "key.deleted " + acme + " " + ownKey, "key.deleted region " + key}
+	want := []string{"token.revoked " + acme + " " + token, "client.deleted " + acme + " " + client, "key.deleted " + acme + " " + orgKey, "key.deleted region " + key}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }
 
-func TestRestore_refusesTheCopyOfAnOrganization(t *testing.T) {
+func TestRestore_rejectsCopyOfDeletedOrganization(t *testing.T) {
 	const real, saved = "us-20261222T200000Z.backup", "us-20261222T210000Z-9.deleted"
-	n := newLostNode(t)
-	n.backUp(real, 5)
-	n.backUp(saved, 8)
-	n.want(1, "copy of one deleted organization", "restore", "--backup", n.path(saved))
-	n.want(0, `^file +`+real, "restore", "--from", "latest")
+	n := newStoppedNode(t)
+	n.writeBackup(real, 5)
+	n.writeBackup(saved, 8)
+	n.expect(1, "copy of one deleted organization", "restore", "--backup", n.path(saved))
+	n.expect(0, `^file +`+real, "restore", "--from", "latest")
 }

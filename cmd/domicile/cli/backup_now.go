@@ -15,15 +15,15 @@ import (
 func newBackupNowCommand(t *target) *cobra.Command {
 	o := api.Do.CreateBackup
 	return &cobra.Command{
-		Use: "now", Short: "Write a backup to the backup location now", Args: Arguments(cobra.NoArgs),
+		Use: "now", Short: "Write a backup to the backup location now", Args: ValidateArgs(cobra.NoArgs),
 		Long: "Has a node write a backup to the directory or bucket in backup.to, and read it back. It expires like a scheduled one.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := t.client()
 			if err != nil {
 				return err
 			}
-			c.waitForBackups()
-			stop := showWaiting(t.notes, "the region to begin the backup")
+			c.enableBackupRetries()
+			stop := showWaiting(t.progress, "the region to begin the backup")
 			body, err := c.download(cmd.Context(), o.Method, o.Path, nil)
 			stop()
 			if err != nil {
@@ -34,29 +34,29 @@ func newBackupNowCommand(t *target) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			made := struct {
+			created := struct {
 				api.Backup
 				Size uint64 `json:"size"`
 			}{*last.Backup, last.Size}
-			return t.print(cmd.OutOrStdout(), made, table{rows: [][]string{
-				{"name", made.Name}, {"taken", made.At.Format(time.RFC3339)}, {"size", bytesOf(int64(made.Size))},
+			return t.print(cmd.OutOrStdout(), created, table{rows: [][]string{
+				{"name", created.Name}, {"taken", created.At.Format(time.RFC3339)}, {"size", formatBytes(int64(created.Size))},
 			}})
 		},
 	}
 }
 
 // followBackup prints the lines of progress in a response, and returns the line that names the backup.
-func followBackup(body io.Reader, notes io.Writer) (api.BackupProgress, error) {
+func followBackup(body io.Reader, progress io.Writer) (api.BackupProgress, error) {
 	for lines := json.NewDecoder(body); ; {
 		var line api.BackupProgress
 		switch err := lines.Decode(&line); {
 		case err != nil:
 			return line, fmt.Errorf("the response was cut off; see domicile backup list for whether the backup exists: %w", err)
 		case line.Error != "":
-			return line, errors.New(visible(line.Error))
+			return line, errors.New(sanitize(line.Error))
 		case line.Backup != nil:
 			return line, nil
 		}
-		fmt.Fprintln(notes, "writing and verifying the backup:", bytesOf(int64(line.Size)))
+		fmt.Fprintln(progress, "writing and verifying the backup:", formatBytes(int64(line.Size)))
 	}
 }

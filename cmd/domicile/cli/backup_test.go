@@ -10,12 +10,12 @@ import (
 
 // The shell's region has no cluster, so its backups are in clear and never verify: what is tested is what becomes of the
 // file. Real backups are in test/e2e.
-func TestBackupCreate(t *testing.T) {
+func TestBackupCreate_writesFileOnlyOnSuccess(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	dir := t.TempDir()
 	file := filepath.Join(dir, "us.backup")
-	alone := func(want string) {
+	checkOnlyFile := func(want string) {
 		t.Helper()
 		entries, err := os.ReadDir(dir)
 		if err != nil {
@@ -28,15 +28,15 @@ func TestBackupCreate(t *testing.T) {
 		}
 	}
 	ring := writeFile(t, "keyring.json", string(seal.GenerateKeyring().Encode()))
-	s.fails(1, "no backup file", "backup", "create", "--out", file, "--keyring", ring)
-	alone("")
+	s.expectError(1, "no backup file", "backup", "create", "--out", file, "--keyring", ring)
+	checkOnlyFile("")
 
 	var report struct {
 		File     string
 		Size     int64
 		Verified bool
 	}
-	s.json(&report, "backup", "create", "--out", file)
+	s.runJSON(&report, "backup", "create", "--out", file)
 	info, err := os.Stat(file)
 	if err != nil {
 		t.Fatal(err)
@@ -44,28 +44,28 @@ func TestBackupCreate(t *testing.T) {
 	if info.Mode().Perm() != 0o600 || info.Size() == 0 || report.Size != info.Size() || report.Verified {
 		t.Errorf("wrote %s with %d bytes, reported %+v", info.Mode(), info.Size(), report)
 	}
-	s.fails(1, "no backup file", "backup", "create", "--out", file, "--keyring", ring)
-	if again, err := os.Stat(file); err != nil || again.ModTime() != info.ModTime() {
+	s.expectError(1, "no backup file", "backup", "create", "--out", file, "--keyring", ring)
+	if after, err := os.Stat(file); err != nil || after.ModTime() != info.ModTime() {
 		t.Error("a backup that does not verify replaced an older one")
 	}
-	alone("us.backup")
+	checkOnlyFile("us.backup")
 
-	s.fails(2, "--out FILE", "backup", "create")
-	s.fails(1, "no such file", "backup", "create", "--out", filepath.Join(dir, "nowhere", "us.backup"))
-	if _, complaint, code := s.bare("", "backup", "create", "--out", file, "--url", s.url, "--token-file", writeFile(t, "token", "wrong")); code != 1 {
-		t.Errorf("an outsider got a backup: %d %s", code, complaint)
+	s.expectError(2, "--out FILE", "backup", "create")
+	s.expectError(1, "no such file", "backup", "create", "--out", filepath.Join(dir, "nowhere", "us.backup"))
+	if _, errMsg, code := s.runRaw("", "backup", "create", "--out", file, "--url", s.url, "--token-file", writeFile(t, "token", "wrong")); code != 1 {
+		t.Errorf("an outsider got a backup: %d %s", code, errMsg)
 	}
-	alone("us.backup")
+	checkOnlyFile("us.backup")
 }
 
-func TestBackupVerify_refusals(t *testing.T) {
+func TestBackupVerify_rejectsInvalidInput(t *testing.T) {
 	s := newShell(t)
 	ring := writeFile(t, "keyring.json", string(seal.GenerateKeyring().Encode()))
 	file := writeFile(t, "us.backup", "something else\n")
 	for _, test := range []struct {
-		code  int
-		words string
-		args  []string
+		code    int
+		wantErr string
+		args    []string
 	}{
 		{1, "no backup file", []string{file, "--keyring", ring}},
 		{1, "no such file", []string{file + ".none", "--keyring", ring}},
@@ -73,15 +73,15 @@ func TestBackupVerify_refusals(t *testing.T) {
 		{2, "--keyring FILE", []string{file}},
 		{2, "usage", []string{"--keyring", ring}},
 	} {
-		s.fails(test.code, test.words, append([]string{"backup", "verify"}, test.args...)...)
+		s.expectError(test.code, test.wantErr, append([]string{"backup", "verify"}, test.args...)...)
 	}
-	if _, complaint, code := s.bare("", "restore", "--config", file); code != 2 {
-		t.Errorf("restore of nothing: %d %s", code, complaint)
+	if _, errMsg, code := s.runRaw("", "restore", "--config", file); code != 2 {
+		t.Errorf("restore of nothing: %d %s", code, errMsg)
 	}
-	if _, complaint, code := s.bare("", "restore", "--config", file, "--backup", file, "--from-data", t.TempDir()); code != 2 {
-		t.Errorf("restore from two things: %d %s", code, complaint)
+	if _, errMsg, code := s.runRaw("", "restore", "--config", file, "--backup", file, "--from-data", t.TempDir()); code != 2 {
+		t.Errorf("restore from two things: %d %s", code, errMsg)
 	}
-	if _, complaint, code := s.bare("", "restore", "--config", file, "--backup", file); code != 1 {
-		t.Errorf("restore with a broken configuration: %d %s", code, complaint)
+	if _, errMsg, code := s.runRaw("", "restore", "--config", file, "--backup", file); code != 1 {
+		t.Errorf("restore with a broken configuration: %d %s", code, errMsg)
 	}
 }

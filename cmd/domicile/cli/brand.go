@@ -14,11 +14,11 @@ import (
 
 func newBrandCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := noun[api.Brand]{target: t, first: "name, logo", more: logoRow}
-	return group("brand", "An organization's name, logo and color on its pages and mails", t,
-		show(n, "get", do.GetBrand, "Show an organization's brand"),
+	n := resource[api.Brand]{target: t, firstRows: "name, logo", extraRows: logoRow}
+	return newCommandGroup("brand", "An organization's name, logo and color on its pages and mails", t,
+		newShowCommand(n, "get", do.GetBrand, "Show an organization's brand"),
 		newBrandSetCommand(n),
-		say(t, "delete", do.DeleteBrand, "Delete an organization's brand, with its logo", "Organization %s has the region's brand."))
+		newActionCommand(t, "delete", do.DeleteBrand, "Delete an organization's brand, with its logo", "Organization %s has the region's brand."))
 }
 
 // logoRow says what the logo is; --json has the file.
@@ -27,20 +27,20 @@ func logoRow(b *api.Brand) [][]string {
 	if !ok {
 		return [][]string{{"logo", "-"}}
 	}
-	said := fmt.Sprintf("%s, %d bytes", format, base64.RawStdEncoding.DecodedLen(len(strings.TrimRight(encoded, "="))))
+	summary := fmt.Sprintf("%s, %d bytes", format, base64.RawStdEncoding.DecodedLen(len(strings.TrimRight(encoded, "="))))
 	if format == "image/svg+xml" {
-		said += "; not in mails, which need PNG or JPEG"
+		summary += "; not in mails, which need PNG or JPEG"
 	}
-	return [][]string{{"logo", said}}
+	return [][]string{{"logo", summary}}
 }
 
-func newBrandSetCommand(n noun[api.Brand]) *cobra.Command {
-	o := api.Do.UpdateBrand.Row
+func newBrandSetCommand(n resource[api.Brand]) *cobra.Command {
+	o := api.Do.UpdateBrand.Spec
 	cmd := &cobra.Command{
-		Use: use("set", o), Short: `Change an organization's brand; what no flag names stays, and "" removes`, Args: Arguments(cobra.ExactArgs(1)),
+		Use: usageLine("set", o), Short: `Change an organization's brand; what no flag names stays, and "" removes`, Args: ValidateArgs(cobra.ExactArgs(1)),
 		Example: `domicile brand set acme --name "Harbour Cloud" --logo harbour.png --color 7a1fa2`,
 	}
-	fields := fieldsOf(cmd, o.In)
+	fields := addFieldFlags(cmd, o.In)
 	logo := cmd.Flags().String("logo", "", "PNG, JPEG or SVG `file` of up to 256 KiB; - for standard input")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		body, err := fields.body(cmd)
@@ -66,7 +66,7 @@ func readLogo(path string, stdin io.Reader) (string, error) {
 	case strings.Contains(path, "://"):
 		return "", Usagef("--logo must be a file: download it first")
 	}
-	file, err := openOr(path, stdin)
+	file, err := openFileOrStdin(path, stdin)
 	if err != nil {
 		return "", err
 	}

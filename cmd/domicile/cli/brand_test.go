@@ -10,29 +10,29 @@ import (
 	"domicile/internal/api"
 )
 
-func TestBrand(t *testing.T) {
-	const drawing = `<svg xmlns="http://www.w3.org/2000/svg"/>`
+func TestBrand_setsExportsAndDeletes(t *testing.T) {
+	const svg = `<svg xmlns="http://www.w3.org/2000/svg"/>`
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	set := s.run("brand", "set", "acme", "--name", "Harbour", "--color", "RGB(122, 31, 162)", "--logo", writeFile(t, "logo.png", drawing))
+	set := s.run("brand", "set", "acme", "--name", "Harbour", "--color", "RGB(122, 31, 162)", "--logo", writeFile(t, "logo.png", svg))
 	if !strings.Contains(set, "#7a1fa2") || !strings.Contains(set, "image/svg+xml, 41 bytes") || strings.Contains(set, "base64") {
 		t.Errorf("set\n%s", set)
 	}
 	out := filepath.Join(t.TempDir(), "export")
 	s.run("org", "export", "acme", "--out", out)
-	if file, err := os.ReadFile(filepath.Join(out, "brand.json")); err != nil || !strings.Contains(string(file), base64.StdEncoding.EncodeToString([]byte(drawing))) {
+	if file, err := os.ReadFile(filepath.Join(out, "brand.json")); err != nil || !strings.Contains(string(file), base64.StdEncoding.EncodeToString([]byte(svg))) {
 		t.Errorf("the export has %s: %v", file, err)
 	}
-	s.fails(1, "256 KiB", "brand", "set", "acme", "--logo", writeFile(t, "photo.jpg", strings.Repeat("x", 3<<20)))
-	s.fails(1, "is empty", "brand", "set", "acme", "--logo", writeFile(t, "empty.png", ""))
-	s.fails(2, "download it", "brand", "set", "acme", "--logo", "https://acme.example/logo.png")
-	s.fails(2, "say what to change", "brand", "set", "acme")
-	var brand, none api.Brand
-	if s.json(&brand, "brand", "set", "acme", "--logo", ""); brand.BrandFields != (api.BrandFields{Name: "Harbour", Color: "#7a1fa2"}) {
+	s.expectError(1, "256 KiB", "brand", "set", "acme", "--logo", writeFile(t, "photo.jpg", strings.Repeat("x", 3<<20)))
+	s.expectError(1, "is empty", "brand", "set", "acme", "--logo", writeFile(t, "empty.png", ""))
+	s.expectError(2, "download it", "brand", "set", "acme", "--logo", "https://acme.example/logo.png")
+	s.expectError(2, "say what to change", "brand", "set", "acme")
+	var brand, afterDelete api.Brand
+	if s.runJSON(&brand, "brand", "set", "acme", "--logo", ""); brand.BrandFields != (api.BrandFields{Name: "Harbour", Color: "#7a1fa2"}) {
 		t.Errorf("without the logo: %+v", brand)
 	}
 	s.run("brand", "delete", "acme", "--yes")
-	if s.json(&none, "brand", "get", "acme"); none != (api.Brand{}) {
-		t.Errorf("deleted: %+v", none)
+	if s.runJSON(&afterDelete, "brand", "get", "acme"); afterDelete != (api.Brand{}) {
+		t.Errorf("deleted: %+v", afterDelete)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"domicile/internal/api"
 )
 
-// carrier takes an organization from one cluster to another, which never talk to each other.
-type carrier struct {
+// orgTransfer takes an organization from one cluster to another, which never talk to each other.
+type orgTransfer struct {
 	*target
 	cmd         *cobra.Command
 	from, to    *client
@@ -22,7 +22,7 @@ type carrier struct {
 }
 
 func newOrgMoveCommand(t *target) *cobra.Command {
-	return carrying(t, (*carrier).move, &cobra.Command{
+	return newTransferCommand(t, (*orgTransfer).move, &cobra.Command{
 		Use: "move ORGANIZATION", Short: "Move an organization to another cluster or region",
 		Long: "The first run asks the organization's owners for their consent, and exits with 1. Once they have given it, the next run copies the\n" +
 			"organization while it keeps working, stops its writes, copies what changed meanwhile, and deletes it here.\n" +
@@ -32,37 +32,37 @@ func newOrgMoveCommand(t *target) *cobra.Command {
 }
 
 func newOrgCopyCommand(t *target) *cobra.Command {
-	return carrying(t, (*carrier).copy, &cobra.Command{
+	return newTransferCommand(t, (*orgTransfer).copy, &cobra.Command{
 		Use: "copy ORGANIZATION", Short: "Copy an organization to a test region, without secrets, webhooks, logs, and people's names and addresses",
 		Example: "domicile org copy acme --to-url https://test.example.com --to-token-file test-token",
 	})
 }
 
-// carrying completes a command that talks to two clusters.
-func carrying(t *target, run func(*carrier, context.Context) error, cmd *cobra.Command) *cobra.Command {
-	c, other := &carrier{target: t, cmd: cmd}, new(target)
-	cmd.Flags().StringVar(&other.url, "to-url", "", "address of the other cluster")
-	cmd.Flags().StringVar(&other.tokenFile, "to-token-file", "", "file with the operator's token of the other cluster")
-	cmd.Flags().StringVar(&other.region, "to-region", "", "with --dev: which of its regions is the other cluster")
+// newTransferCommand completes a command that talks to two clusters.
+func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error, cmd *cobra.Command) *cobra.Command {
+	c, dst := &orgTransfer{target: t, cmd: cmd}, new(target)
+	cmd.Flags().StringVar(&dst.url, "to-url", "", "address of the other cluster")
+	cmd.Flags().StringVar(&dst.tokenFile, "to-token-file", "", "file with the operator's token of the other cluster")
+	cmd.Flags().StringVar(&dst.region, "to-region", "", "with --dev: which of its regions is the other cluster")
 	cmd.Flags().StringVar(&c.slug, "slug", "", slugUsage)
-	cmd.Args = Arguments(cobra.ExactArgs(1))
+	cmd.Args = ValidateArgs(cobra.ExactArgs(1))
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		if other.region != "" {
-			other.dev = t.dev
+		if dst.region != "" {
+			dst.dev = t.dev
 		}
-		if other.dev == "" && (other.url == "" || other.tokenFile == "") {
+		if dst.dev == "" && (dst.url == "" || dst.tokenFile == "") {
 			return Usagef("say where to: --to-url and --to-token-file, or with --dev: --to-region")
 		}
-		if c.to, err = other.client(); err != nil {
+		if c.to, err = dst.client(); err != nil {
 			return fmt.Errorf("the other cluster: %w", err)
 		}
 		if c.from, c.id, err = t.organization(cmd, args[0]); err != nil {
 			return err
 		}
 		c.id = path.Base(c.id)
-		c.from.forMany()
-		c.to.forMany()
-		if c.destination, err = askAbout(cmd.Context(), c.to, api.Do.GetDestination, "", nil); err != nil {
+		c.from.enableBulkMode()
+		c.to.enableBulkMode()
+		if c.destination, err = callForOrganization(cmd.Context(), c.to, api.Do.GetDestination, "", nil); err != nil {
 			return fmt.Errorf("the other cluster: %w", err)
 		}
 		return run(c, cmd.Context())
@@ -70,8 +70,8 @@ func carrying(t *target, run func(*carrier, context.Context) error, cmd *cobra.C
 	return cmd
 }
 
-func (c *carrier) copy(ctx context.Context) error {
-	arrival, err := c.deliver(ctx, api.ArchiveOrder{CopyFor: &c.destination})
+func (c *orgTransfer) copy(ctx context.Context) error {
+	arrival, err := c.copyAndImport(ctx, api.ArchiveOrder{CopyFor: &c.destination})
 	if err != nil {
 		return err
 	}
@@ -79,10 +79,10 @@ func (c *carrier) copy(ctx context.Context) error {
 }
 
 // move continues a move from its current state.
-func (c *carrier) move(ctx context.Context) error {
-	move, err := askAbout(ctx, c.from, api.Do.GetMove, c.id, nil)
+func (c *orgTransfer) move(ctx context.Context) error {
+	move, err := callForOrganization(ctx, c.from, api.Do.GetMove, c.id, nil)
 	if err == nil && (move.Other == nil || move.State == "arrived" || move.Other.Cluster != c.destination.Cluster) {
-		move, err = askAbout(ctx, c.from, api.Do.RequestMove, c.id, c.destination)
+		move, err = callForOrganization(ctx, c.from, api.Do.RequestMove, c.id, c.destination)
 	}
 	if err != nil {
 		return err
@@ -95,63 +95,63 @@ func (c *carrier) move(ctx context.Context) error {
 			errors.New("nothing has moved yet: an owner has to consent, under Hosting region in the console; then run this command again"))
 	case "consented":
 		c.cmd.PrintErrln("Copying while the organization keeps working")
-		if _, err := c.deliver(ctx, api.ArchiveOrder{}); err != nil {
+		if _, err := c.copyAndImport(ctx, api.ArchiveOrder{}); err != nil {
 			return err
 		}
 		c.cmd.PrintErrln("Copying what changed meanwhile")
-		if _, err := c.carry(ctx, api.ArchiveOrder{}); err != nil {
+		if _, err := c.copyParts(ctx, api.ArchiveOrder{}); err != nil {
 			return err
 		}
 	}
 	c.cmd.PrintErrln("Stopping writes, and copying the rest")
-	began := time.Now()
+	start := time.Now()
 	arrival, err := c.switchOver(ctx)
 	if err != nil {
 		return fmt.Errorf("%w\nThe organization may be frozen. Run this command again; or, if it is not in the other cluster: domicile move unfreeze %s", err, c.id)
 	}
-	c.cmd.PrintErrf("Moved; the last step took %.1f s\n", time.Since(began).Seconds())
+	c.cmd.PrintErrf("Moved; the last step took %.1f s\n", time.Since(start).Seconds())
 	return c.printArrival(c.cmd, &arrival)
 }
 
-func (c *carrier) switchOver(ctx context.Context) (api.Arrival, error) {
-	if _, err := askAbout(ctx, c.from, api.Do.FreezeMove, c.id, nil); err != nil {
+func (c *orgTransfer) switchOver(ctx context.Context) (api.Arrival, error) {
+	if _, err := callForOrganization(ctx, c.from, api.Do.FreezeMove, c.id, nil); err != nil {
 		return api.Arrival{}, err
 	}
-	arrival, err := c.deliver(ctx, api.ArchiveOrder{})
+	arrival, err := c.copyAndImport(ctx, api.ArchiveOrder{})
 	switch {
 	case err != nil:
 	case arrival.Receipt == nil:
 		err = errors.New("somebody unfroze the organization meanwhile")
 	default:
-		_, err = askAbout(ctx, c.from, api.Do.FinishMove, c.id, arrival.Receipt)
+		_, err = callForOrganization(ctx, c.from, api.Do.FinishMove, c.id, arrival.Receipt)
 	}
 	return arrival, err
 }
 
-// deliver transfers an archive and imports it.
-func (c *carrier) deliver(ctx context.Context, order api.ArchiveOrder) (api.Arrival, error) {
-	index, err := c.carry(ctx, order)
+// copyAndImport transfers an archive and imports it.
+func (c *orgTransfer) copyAndImport(ctx context.Context, order api.ArchiveOrder) (api.Arrival, error) {
+	index, err := c.copyParts(ctx, order)
 	if err != nil {
 		return api.Arrival{}, err
 	}
-	arrival, err := askAbout(ctx, c.to, api.Do.ImportArchive, "", api.Import{Index: index, Slug: c.slug})
+	arrival, err := callForOrganization(ctx, c.to, api.Do.ImportArchive, "", api.Import{Index: index, Slug: c.slug})
 	if err != nil {
 		return arrival, fmt.Errorf("the other cluster: %w", err)
 	}
 	return arrival, nil
 }
 
-// carry uploads the parts that the other cluster lacks, and returns their index.
-func (c *carrier) carry(ctx context.Context, order api.ArchiveOrder) (api.Envelope, error) {
-	has, err := askAbout(ctx, c.to, api.Do.ListArchiveParts, c.id, nil)
+// copyParts uploads the parts that the other cluster lacks, and returns their index.
+func (c *orgTransfer) copyParts(ctx context.Context, order api.ArchiveOrder) (api.Envelope, error) {
+	existing, err := callForOrganization(ctx, c.to, api.Do.ListArchiveParts, c.id, nil)
 	if err != nil {
 		return api.Envelope{}, err
 	}
-	order.Have = has.Parts
-	archive, err := c.from.archive(ctx, c.id, order)
+	order.Have = existing.Parts
+	archive, err := c.from.openArchive(ctx, c.id, order)
 	if err != nil {
 		return api.Envelope{}, err
 	}
 	defer archive.Close()
-	return c.to.upload(c.cmd, archive)
+	return c.to.uploadArchive(c.cmd, archive)
 }

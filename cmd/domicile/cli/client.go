@@ -35,20 +35,20 @@ type target struct {
 	tokenFile string
 	dev       string
 	region    string
-	owner     string // set by a flag: the command is about this organization instead of the region
-	notes     *notes // nil before flags is called
+	owner     string          // set by a flag: the command is about this organization instead of the region
+	progress  *progressWriter // nil before flags is called
 	Output
 }
 
-// flags adds the flags that every client command has.
-func (t *target) flags(cmd *cobra.Command) {
-	t.notes = &notes{stderr: cmd.ErrOrStderr}
+// addFlags adds the flags that every client command has.
+func (t *target) addFlags(cmd *cobra.Command) {
+	t.progress = &progressWriter{stderr: cmd.ErrOrStderr}
 	f := cmd.PersistentFlags()
 	f.StringVar(&t.url, "url", "", "the region's address, https://us.example.com (env DOMICILE_URL)")
 	f.StringVar(&t.tokenFile, "token-file", "", "file with the operator's token (env DOMICILE_TOKEN_FILE)")
 	f.StringVar(&t.dev, "dev", "", "`directory` of a running domicile dev, in place of --url and --token-file")
 	f.StringVar(&t.region, "region", "", "with --dev: which of its regions (the first when not given)")
-	t.Flag(cmd)
+	t.AddFlag(cmd)
 }
 
 // client resolves the address and the token.
@@ -57,7 +57,7 @@ func (t *target) client() (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.notes = t.notes
+	c.progress = t.progress
 	return c, nil
 }
 
@@ -75,19 +75,19 @@ func (t *target) resolve() (*client, error) {
 	if address == "" || file == "" {
 		return nil, Usagef("say which region: --url and --token-file (or DOMICILE_URL and DOMICILE_TOKEN_FILE), or --dev DIR")
 	}
-	address, err := text.URL(address)
-	if base, wrong := url.Parse(address); err != nil || wrong != nil || base.Host == "" || base.Scheme != "https" && base.Scheme != "http" {
+	address, err := text.ParseURL(address)
+	if base, parseErr := url.Parse(address); err != nil || parseErr != nil || base.Host == "" || base.Scheme != "https" && base.Scheme != "http" {
 		return nil, Usagef("--url must look like https://us.example.com")
 	}
 	token, err := seal.ReadTokenFile(file)
 	if err != nil {
 		return nil, err
 	}
-	alone, _ := text.Credential(token.Reveal())
-	if strings.ContainsFunc(alone, unicode.IsSpace) {
+	credential, _ := text.ParseCredential(token.Reveal())
+	if strings.ContainsFunc(credential, unicode.IsSpace) {
 		return nil, fmt.Errorf("%s has several words: it must hold the token alone", file)
 	}
-	return newClient(strings.TrimSuffix(strings.TrimRight(address, "/"), "/api/v1"), seal.NewSecret(alone)), nil
+	return newClient(strings.TrimSuffix(strings.TrimRight(address, "/"), "/api/v1"), seal.NewSecret(credential)), nil
 }
 
 // organization is client for a command about one organization: it also finds out the organization's path.
@@ -96,7 +96,7 @@ func (t *target) organization(cmd *cobra.Command, name string) (*client, string,
 	if err != nil {
 		return nil, "", err
 	}
-	path, err := c.organization(cmd.Context(), name)
+	path, err := c.resolveOrganization(cmd.Context(), name)
 	return c, path, err
 }
 
@@ -117,17 +117,17 @@ func (t *target) devClient() (*client, error) {
 
 // client speaks to the administration API of one region.
 type client struct {
-	base     string
-	token    seal.Secret
-	http     *http.Client
-	patience time.Duration // how long it retries while the region is busy; 0: no retries
-	maxPause time.Duration // it gives up if Retry-After is this long; 0: never
-	notes    *notes        // gets the reason for a longer wait; nil: nobody does
+	base          string
+	token         seal.Secret
+	http          *http.Client
+	retryTimeout  time.Duration   // how long it retries while the region is busy; 0: no retries
+	maxRetryAfter time.Duration   // it gives up if Retry-After is this long; 0: never
+	progress      *progressWriter // gets the reason for a longer wait; nil: nobody does
 }
 
 const (
-	clientTimeout = 30 * time.Second
-	maxAnswer     = 64 << 20 // bytes; a page of users may have large documents
+	clientTimeout   = 30 * time.Second
+	maxResponseSize = 64 << 20 // bytes; a page of users may have large documents
 )
 
 func newClient(base string, token seal.Secret) *client {
@@ -152,76 +152,76 @@ type apiError struct {
 	Also    []api.Fault        `json:"also"`
 	Preview *api.AccessPreview `json:"access_preview"`
 
-	after time.Duration // when to retry (Retry-After); 0: not given
+	retryAfter time.Duration // when to retry (Retry-After); 0: not given
 }
 
 // Error returns the detail and field of each problem with the request. For server errors it adds the request id, by which the operator finds the
 // request in the logs.
 func (e *apiError) Error() string {
-	text := e.Detail
-	if text == "" {
-		text = strings.ToLower(e.Title)
+	msg := e.Detail
+	if msg == "" {
+		msg = strings.ToLower(e.Title)
 	}
-	text = told(e.Field, text)
-	for _, fault := range e.Also {
-		text += "; " + told(fault.Field, fault.Detail)
+	msg = formatFieldError(e.Field, msg)
+	for _, problem := range e.Also {
+		msg += "; " + formatFieldError(problem.Field, problem.Detail)
 	}
-	text = visible(text)
+	msg = sanitize(msg)
 	if e.Status >= http.StatusInternalServerError && e.RequestID != "" {
-		text += " (request " + e.RequestID + ")"
+		msg += " (request " + e.RequestID + ")"
 	}
-	return text
+	return msg
 }
 
-// statusOf returns the status of a refusal, and 0 for any other error.
-func statusOf(err error) int {
-	if refused, ok := errors.AsType[*apiError](err); ok {
-		return refused.Status
+// errorStatus returns the status of a refusal, and 0 for any other error.
+func errorStatus(err error) int {
+	if apiErr, ok := errors.AsType[*apiError](err); ok {
+		return apiErr.Status
 	}
 	return 0
 }
 
-// told is what is wrong with a field.
-func told(field, detail string) string {
+// formatFieldError is what is wrong with a field.
+func formatFieldError(field, detail string) string {
 	if field == "" || strings.HasPrefix(detail, field) {
 		return detail
 	}
 	return field + ": " + detail
 }
 
-// forMany prepares a client for thousands of requests: it waits while the region is busy, and keeps its connections.
-func (c *client) forMany() {
+// enableBulkMode prepares a client for thousands of requests: it waits while the region is busy, and keeps its connections.
+func (c *client) enableBulkMode() {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.MaxIdleConnsPerHost = atOnce
-	c.http.Transport, c.patience = transport, 10*time.Minute
+	transport.MaxIdleConnsPerHost = bulkConcurrency
+	c.http.Transport, c.retryTimeout = transport, 10*time.Minute
 }
 
-// atOnce is the number of concurrent requests in a bulk job.
-const atOnce = 8
+// bulkConcurrency is the number of concurrent requests in a bulk job.
+const bulkConcurrency = 8
 
-// each runs a function for each of n items, several at a time.
-func each(ctx context.Context, n int, run func(ctx context.Context, i int) error) error {
+// runConcurrently runs a function for each of n items, several at a time.
+func runConcurrently(ctx context.Context, n int, run func(ctx context.Context, i int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(atOnce)
+	group.SetLimit(bulkConcurrency)
 	for i := range n {
 		group.Go(func() error { return run(ctx, i) })
 	}
 	return group.Wait()
 }
 
-// patiently retries while a busy region asks for it, until the client's patience is used up.
-func (c *client) patiently(ctx context.Context, ask func() error) error {
-	began := time.Now()
-	for end := began.Add(c.patience); ; {
-		err := ask()
+// withRetry retries while a busy region asks for it, until the client's patience is used up.
+func (c *client) withRetry(ctx context.Context, send func() error) error {
+	start := time.Now()
+	for deadline := start.Add(c.retryTimeout); ; {
+		err := send()
 		busy, ok := errors.AsType[*apiError](err)
-		if !ok || busy.after == 0 || time.Now().Add(busy.after).After(end) || c.maxPause > 0 && busy.after >= c.maxPause {
+		if !ok || busy.retryAfter == 0 || time.Now().Add(busy.retryAfter).After(deadline) || c.maxRetryAfter > 0 && busy.retryAfter >= c.maxRetryAfter {
 			return err
 		}
-		if c.notes != nil && time.Since(began)+busy.after > progressInterval {
-			c.notes.waiting(visible(busy.Detail))
+		if c.progress != nil && time.Since(start)+busy.retryAfter > progressInterval {
+			c.progress.printWaiting(sanitize(busy.Detail))
 		}
-		if err := pause.For(ctx, busy.after); err != nil {
+		if err := pause.For(ctx, busy.retryAfter); err != nil {
 			return err
 		}
 	}
@@ -229,17 +229,17 @@ func (c *client) patiently(ctx context.Context, ask func() error) error {
 
 // call sends in as JSON and decodes the response into out; both are optional. Refusals are *apiError.
 func (c *client) call(ctx context.Context, method, path string, in, out any) error {
-	return c.patiently(ctx, func() error { return c.callOnce(ctx, method, path, in, out) })
+	return c.withRetry(ctx, func() error { return c.callOnce(ctx, method, path, in, out) })
 }
 
-func (c *client) request(ctx context.Context, method, path string, in any) (*http.Request, error) {
+func (c *client) newRequest(ctx context.Context, method, path string, in any) (*http.Request, error) {
 	var body io.Reader
 	if in != nil {
-		text, err := json.Marshal(in)
+		data, err := json.Marshal(in)
 		if err != nil {
 			return nil, fmt.Errorf("write the request: %w", err)
 		}
-		body = bytes.NewReader(text)
+		body = bytes.NewReader(data)
 	}
 	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
 	if err != nil {
@@ -253,7 +253,7 @@ func (c *client) request(ctx context.Context, method, path string, in any) (*htt
 }
 
 func (c *client) callOnce(ctx context.Context, method, path string, in, out any) error {
-	req, err := c.request(ctx, method, path, in)
+	req, err := c.newRequest(ctx, method, path, in)
 	if err != nil {
 		return err
 	}
@@ -262,17 +262,17 @@ func (c *client) callOnce(ctx context.Context, method, path string, in, out any)
 		return err
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize))
 	if err != nil {
 		return fmt.Errorf("read the answer: %w", err)
 	}
 	if resp.StatusCode >= http.StatusMultipleChoices {
-		return refusalOf(resp, answer)
+		return parseErrorResponse(resp, body)
 	}
-	if out == nil || len(answer) == 0 {
+	if out == nil || len(body) == 0 {
 		return nil
 	}
-	if err := json.Unmarshal(answer, out); err != nil {
+	if err := json.Unmarshal(body, out); err != nil {
 		return fmt.Errorf("read the answer of %s: %w", c.base, err)
 	}
 	return nil
@@ -285,7 +285,7 @@ func (c *client) open(ctx context.Context, path string) (io.ReadCloser, error) {
 
 // download is open for any request.
 func (c *client) download(ctx context.Context, method, path string, in any) (body io.ReadCloser, err error) {
-	err = c.patiently(ctx, func() error {
+	err = c.withRetry(ctx, func() error {
 		body, err = c.downloadOnce(ctx, method, path, in)
 		return err
 	})
@@ -293,15 +293,15 @@ func (c *client) download(ctx context.Context, method, path string, in any) (bod
 }
 
 func (c *client) downloadOnce(ctx context.Context, method, path string, in any) (io.ReadCloser, error) {
-	req, err := c.request(ctx, method, path, in)
+	req, err := c.newRequest(ctx, method, path, in)
 	if err != nil {
 		return nil, err
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.ResponseHeaderTimeout, transport.DisableKeepAlives = clientTimeout, true
-	patient := *c.http
-	patient.Timeout, patient.Transport = 0, transport
-	resp, err := patient.Do(req)
+	streaming := *c.http
+	streaming.Timeout, streaming.Transport = 0, transport
+	resp, err := streaming.Do(req)
 	if err != nil {
 		return nil, err
 	}
@@ -309,15 +309,15 @@ func (c *client) downloadOnce(ctx context.Context, method, path string, in any) 
 		return resp.Body, nil
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize))
 	if err != nil {
 		return nil, fmt.Errorf("read the answer: %w", err)
 	}
-	return nil, refusalOf(resp, answer)
+	return nil, parseErrorResponse(resp, body)
 }
 
-// pages yields the rows of a list page by page, with the largest page size that the region allows.
-func pages[T any](ctx context.Context, c *client, path, member string, query url.Values) iter.Seq2[[]T, error] {
+// listPages yields the rows of a list page by page, with the largest page size that the region allows.
+func listPages[T any](ctx context.Context, c *client, path, field string, query url.Values) iter.Seq2[[]T, error] {
 	return func(yield func([]T, error) bool) {
 		query := maps.Clone(query)
 		if query == nil {
@@ -331,7 +331,7 @@ func pages[T any](ctx context.Context, c *client, path, member string, query url
 				return
 			}
 			var rows []T
-			if err := json.Unmarshal(page[member], &rows); err != nil {
+			if err := json.Unmarshal(page[field], &rows); err != nil {
 				yield(nil, fmt.Errorf("read the answer of %s: %w", c.base, err))
 				return
 			}
@@ -347,10 +347,10 @@ func pages[T any](ctx context.Context, c *client, path, member string, query url
 	}
 }
 
-// every gets the rows of a list from all its pages, or the first limit of them; 0 is all.
-func every[T any](ctx context.Context, c *client, path, member string, query url.Values, limit int) ([]T, error) {
+// listAll gets the rows of a list from all its pages, or the first limit of them; 0 is all.
+func listAll[T any](ctx context.Context, c *client, path, field string, query url.Values, limit int) ([]T, error) {
 	all := []T{}
-	for rows, err := range pages[T](ctx, c, path, member, query) {
+	for rows, err := range listPages[T](ctx, c, path, field, query) {
 		if err != nil {
 			return nil, err
 		}
@@ -361,31 +361,33 @@ func every[T any](ctx context.Context, c *client, path, member string, query url
 	return all, nil
 }
 
-func refusalOf(resp *http.Response, answer []byte) error {
+func parseErrorResponse(resp *http.Response, body []byte) error {
 	var e apiError
-	if json.Unmarshal(answer, &e) != nil || e.Status == 0 {
+	if json.Unmarshal(body, &e) != nil || e.Status == 0 {
 		return fmt.Errorf("%s answered %s; is this a region's address?", resp.Request.URL.Host, resp.Status)
 	}
 	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil {
-		e.after = time.Duration(seconds) * time.Second
+		e.retryAfter = time.Duration(seconds) * time.Second
 	}
 	return &e
 }
 
-// organizationID is what the ids of organizations look like.
-var organizationID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+// organizationIDPattern is what the ids of organizations look like.
+var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-var errNoSlugs = errors.New("this key has not the right organizations:read, which finds an organization by its slug")
+var errSlugLookupForbidden = errors.New("this key has not the right organizations:read, which finds an organization by its slug")
 
-// noOrganization is the error for a name that matches no organization.
-type noOrganization string
+// organizationNotFoundError is the error for a name that matches no organization.
+type organizationNotFoundError string
 
 // Error implements error.
-func (n noOrganization) Error() string { return fmt.Sprintf("there is no organization %q", string(n)) }
+func (n organizationNotFoundError) Error() string {
+	return fmt.Sprintf("there is no organization %q", string(n))
+}
 
-// organization resolves a slug or id to the organization's path.
-func (c *client) organization(ctx context.Context, name string) (string, error) {
-	name, err := text.Slug(name)
+// resolveOrganization resolves a slug or id to the organization's path.
+func (c *client) resolveOrganization(ctx context.Context, name string) (string, error) {
+	name, err := text.ParseSlug(name)
 	switch {
 	case err != nil:
 		return "", Usagef("an organization is named by its slug or id: %v", err)
@@ -394,9 +396,9 @@ func (c *client) organization(ctx context.Context, name string) (string, error) 
 	}
 	var found api.Organizations
 	err = c.call(ctx, http.MethodGet, api.OrganizationsPath+"?slug="+url.QueryEscape(name), nil, &found)
-	if statusOf(err) == http.StatusForbidden {
-		if !organizationID.MatchString(name) {
-			return "", fmt.Errorf("%w: give its id in place of %q", errNoSlugs, name)
+	if errorStatus(err) == http.StatusForbidden {
+		if !organizationIDPattern.MatchString(name) {
+			return "", fmt.Errorf("%w: give its id in place of %q", errSlugLookupForbidden, name)
 		}
 		return api.OrganizationsPath + "/" + url.PathEscape(name), nil
 	} else if err != nil {
@@ -407,9 +409,9 @@ func (c *client) organization(ctx context.Context, name string) (string, error) 
 	}
 	path := api.OrganizationsPath + "/" + url.PathEscape(name)
 	err = c.call(ctx, http.MethodGet, path, nil, nil)
-	switch statusOf(err) {
+	switch errorStatus(err) {
 	case http.StatusNotFound:
-		return "", noOrganization(name)
+		return "", organizationNotFoundError(name)
 	case http.StatusMisdirectedRequest: // it has moved; some operations are still answered
 		return path, nil
 	}

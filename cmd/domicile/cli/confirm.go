@@ -14,32 +14,32 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// destructive are the verbs of commands that remove something. Such a command asks for confirmation on a terminal, and requires --yes
+// destructiveVerbs are the verbs of commands that remove something. Such a command asks for confirmation on a terminal, and requires --yes
 // elsewhere.
-var destructive = []string{"delete", "drop-previous-secret", "end", "erase", "finish", "keep", "remove", "rename", "revoke", "take-role", "unfreeze"}
+var destructiveVerbs = []string{"delete", "drop-previous-secret", "end", "erase", "finish", "keep", "remove", "rename", "revoke", "take-role", "unfreeze"}
 
-// unasked are the destructive commands that were released without a confirmation: scripts run them without --yes.
-var unasked = []string{
+// confirmationOptional are the destructive commands that were released without a confirmation: scripts run them without --yes.
+var confirmationOptional = []string{
 	"app delete", "connection delete", "connection drop-previous-secret", "credentials delete", "domain delete", "link delete",
 	"member remove", "request delete", "schema delete", "scim-client delete", "session end", "token revoke", "user delete", "user erase",
 }
 
-// guard adds the confirmation to a command and its subcommands, if they are destructive.
-func guard(cmd *cobra.Command) {
+// addConfirmation adds the confirmation to a command and its subcommands, if they are destructive.
+func addConfirmation(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
-		guard(child)
+		addConfirmation(child)
 	}
-	if cmd.HasSubCommands() || !slices.Contains(destructive, cmd.Name()) {
+	if cmd.HasSubCommands() || !slices.Contains(destructiveVerbs, cmd.Name()) {
 		return
 	}
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		dryRun := cmd.Flags().Lookup("dry-run")
-		switch look := dryRun != nil && dryRun.Value.String() == "true"; {
-		case look && *yes:
+		switch isDryRun := dryRun != nil && dryRun.Value.String() == "true"; {
+		case isDryRun && *yes:
 			return Usagef("--dry-run and --yes exclude each other")
-		case !look && !*yes:
+		case !isDryRun && !*yes:
 			if err := confirm(cmd, args); err != nil {
 				return err
 			}
@@ -51,38 +51,38 @@ func guard(cmd *cobra.Command) {
 // confirm asks for confirmation on a terminal. Without a terminal, the command is refused, or runs as in earlier releases.
 func confirm(cmd *cobra.Command, args []string) error {
 	_, name, _ := strings.Cut(cmd.CommandPath(), " ")
-	said := append([]string{name}, args...)
+	commandLine := append([]string{name}, args...)
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if f.Changed {
-			said = append(said, "--"+f.Name+"="+f.Value.String())
+			commandLine = append(commandLine, "--"+f.Name+"="+f.Value.String())
 		}
 	})
-	if !atTerminal(cmd) {
-		if slices.Contains(unasked, name) {
+	if !isInteractive(cmd) {
+		if slices.Contains(confirmationOptional, name) {
 			return nil
 		}
 		hint := ""
 		if cmd.Flags().Lookup("dry-run") != nil {
 			hint = "look with --dry-run, then "
 		}
-		return Usagef("%s would %s; %sadd --yes", strings.Join(said, " "), lowerFirst(cmd.Short), hint)
+		return Usagef("%s would %s; %sadd --yes", strings.Join(commandLine, " "), lowerFirst(cmd.Short), hint)
 	}
-	return ask(cmd, strings.Join(said, " ")+": "+lowerFirst(cmd.Short)+"?")
+	return promptYesNo(cmd, strings.Join(commandLine, " ")+": "+lowerFirst(cmd.Short)+"?")
 }
 
-// atTerminal reports whether the command runs interactively.
-func atTerminal(cmd *cobra.Command) bool {
+// isInteractive reports whether the command runs interactively.
+func isInteractive(cmd *cobra.Command) bool {
 	return isTerminal(cmd.InOrStdin()) && isTerminal(cmd.ErrOrStderr())
 }
 
-// ask asks a question on the terminal. The command continues only if the answer is yes.
-func ask(cmd *cobra.Command, question string) error {
-	cmd.PrintErrf("%s (yes/no) ", visible(question))
-	answer, err := readLine(cmd.Context(), cmd.InOrStdin())
+// promptYesNo asks a question on the terminal. The command continues only if the answer is yes.
+func promptYesNo(cmd *cobra.Command, question string) error {
+	cmd.PrintErrf("%s (yes/no) ", sanitize(question))
+	reply, err := readLine(cmd.Context(), cmd.InOrStdin())
 	if err != nil {
 		return err
 	}
-	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
+	if reply = strings.ToLower(strings.TrimSpace(reply)); reply != "y" && reply != "yes" {
 		return errors.New("nothing was changed")
 	}
 	return nil
@@ -90,13 +90,13 @@ func ask(cmd *cobra.Command, question string) error {
 
 // readLine reads an answer for as long as the command may run: an interrupt ends the wait, too.
 func readLine(ctx context.Context, in io.Reader) (string, error) {
-	answer := make(chan string, 1)
+	lines := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(in).ReadString('\n') // end of input counts as no answer
-		answer <- line
+		lines <- line
 	}()
 	select {
-	case line := <-answer:
+	case line := <-lines:
 		return line, nil
 	case <-ctx.Done():
 		return "", ctx.Err()

@@ -18,17 +18,17 @@ import (
 )
 
 // newTerminal opens a terminal: what a person types at one end is what a command reads at the other.
-func newTerminal(t *testing.T) (person, command *os.File) {
+func newTerminal(t *testing.T) (user, command *os.File) {
 	t.Helper()
-	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	user, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = person.Close() })
-	if err := unix.IoctlSetPointerInt(int(person.Fd()), unix.TIOCSPTLCK, 0); err != nil {
+	t.Cleanup(func() { _ = user.Close() })
+	if err := unix.IoctlSetPointerInt(int(user.Fd()), unix.TIOCSPTLCK, 0); err != nil {
 		t.Fatal(err)
 	}
-	number, err := unix.IoctlGetInt(int(person.Fd()), unix.TIOCGPTN)
+	number, err := unix.IoctlGetInt(int(user.Fd()), unix.TIOCGPTN)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,23 +37,23 @@ func newTerminal(t *testing.T) (person, command *os.File) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = command.Close() })
-	return person, command
+	return user, command
 }
 
-// asked runs a command at a terminal where somebody types an answer once the question is there, and returns the output and the error.
-func (s *shell) asked(answer string, args ...string) (string, error) {
+// runInteractive runs a command at a terminal where somebody types an answer once the question is there, and returns the output and the error.
+func (s *shell) runInteractive(reply string, args ...string) (string, error) {
 	s.t.Helper()
-	person, command := newTerminal(s.t)
+	user, command := newTerminal(s.t)
 	var out bytes.Buffer
 	root := New("test")
-	root.SetArgs(append(args, "--url", s.url, "--token-file", s.file))
+	root.SetArgs(append(args, "--url", s.url, "--token-file", s.tokenFile))
 	root.SetIn(command)
 	root.SetOut(&out)
 	root.SetErr(command)
 	seen := make(chan string, 1)
 	go func() {
-		question, _ := bufio.NewReader(person).ReadString('?')
-		_, _ = io.WriteString(person, answer+"\n")
+		question, _ := bufio.NewReader(user).ReadString('?')
+		_, _ = io.WriteString(user, reply+"\n")
 		seen <- question
 	}()
 	err := root.ExecuteContext(s.t.Context())
@@ -69,28 +69,28 @@ func (s *shell) asked(answer string, args ...string) (string, error) {
 }
 
 // On a terminal somebody is asked; yes is the only answer with which anything is taken away.
-func TestConfirm_onATerminal(t *testing.T) {
+func TestConfirm_promptsOnTerminal(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	for _, answer := range []string{"", "no", "n", "yess", "acme"} {
-		if _, err := s.asked(answer, "org", "delete", "acme"); err == nil || !strings.Contains(err.Error(), "nothing was changed") {
-			t.Errorf("%q: %v", answer, err)
+	for _, reply := range []string{"", "no", "n", "yess", "acme"} {
+		if _, err := s.runInteractive(reply, "org", "delete", "acme"); err == nil || !strings.Contains(err.Error(), "nothing was changed") {
+			t.Errorf("%q: %v", reply, err)
 		}
 	}
 	s.run("org", "get", "acme")
 	s.run("token", "create", "acme")
 	var tokens []struct{ ID string }
-	s.json(&tokens, "token", "list", "acme")
-	if out, err := s.asked("y", "token", "revoke", "acme", tokens[0].ID); err != nil || !strings.Contains(out, "revoked") {
+	s.runJSON(&tokens, "token", "list", "acme")
+	if out, err := s.runInteractive("y", "token", "revoke", "acme", tokens[0].ID); err != nil || !strings.Contains(out, "revoked") {
 		t.Errorf("%q, %v", out, err)
 	}
-	if out, err := s.asked("Yes", "org", "delete", "acme"); err != nil || !strings.Contains(out, "acme is deleted") {
+	if out, err := s.runInteractive("Yes", "org", "delete", "acme"); err != nil || !strings.Contains(out, "acme is deleted") {
 		t.Errorf("%q, %v", out, err)
 	}
 }
 
 // Elsewhere the commands of the first releases run as they did, and those that wanted --yes still do; a null device is no terminal.
-func TestConfirm_elsewhere(t *testing.T) {
+func TestConfirm_requiresYesFlagWithoutTerminal(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	null, err := os.Open(os.DevNull)
@@ -101,19 +101,19 @@ func TestConfirm_elsewhere(t *testing.T) {
 	if isTerminal(null) || isTerminal(new(bytes.Buffer)) {
 		t.Error("a null device or a buffer is taken for a terminal")
 	}
-	s.fails(2, "--yes", "org", "delete", "acme")
-	s.fails(2, "look with --dry-run", "user", "rename", "acme")
-	s.fails(2, "exclude each other", "user", "rename", "acme", "--yes", "--dry-run")
+	s.expectError(2, "--yes", "org", "delete", "acme")
+	s.expectError(2, "look with --dry-run", "user", "rename", "acme")
+	s.expectError(2, "exclude each other", "user", "rename", "acme", "--yes", "--dry-run")
 	s.run("user", "rename", "acme", "--dry-run")
 	s.run("token", "create", "acme")
 	var tokens []struct{ ID string }
-	s.json(&tokens, "token", "list", "acme")
+	s.runJSON(&tokens, "token", "list", "acme")
 	s.run("token", "revoke", "acme", tokens[0].ID)
 	s.run("org", "delete", "acme", "--yes")
 }
 
 // An interrupt ends the wait for an answer.
-func TestConfirm_interrupted(t *testing.T) {
+func TestConfirm_stopsOnInterrupt(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	time.AfterFunc(10*time.Millisecond, interrupt)
 	_, command := newTerminal(t)
@@ -123,7 +123,7 @@ func TestConfirm_interrupted(t *testing.T) {
 }
 
 // Whatever takes something away asks: a command that is new here wants --yes where there is nobody to ask.
-func TestConfirm_everyDestructiveCommand(t *testing.T) {
+func TestConfirm_coversEveryDestructiveCommand(t *testing.T) {
 	var guarded []string
 	var walk func(*cobra.Command)
 	walk = func(cmd *cobra.Command) {
@@ -131,19 +131,19 @@ func TestConfirm_everyDestructiveCommand(t *testing.T) {
 			walk(child)
 		}
 		_, name, _ := strings.Cut(cmd.CommandPath(), " ")
-		takes := slices.ContainsFunc([]string{"Delete ", "Erase ", "End ", "Refuse ", "Take ", "Untie ", "Give a domain up"}, func(verb string) bool {
+		isDestructive := slices.ContainsFunc([]string{"Delete ", "Erase ", "End ", "Refuse ", "Take ", "Untie ", "Give a domain up"}, func(verb string) bool {
 			return strings.HasPrefix(cmd.Short, verb)
 		})
-		asks := cmd.Flags().Lookup("yes") != nil
-		if takes && !asks {
+		hasYesFlag := cmd.Flags().Lookup("yes") != nil
+		if isDestructive && !hasYesFlag {
 			t.Errorf("%s takes something away and does not ask", name)
 		}
-		if asks {
+		if hasYesFlag {
 			guarded = append(guarded, name)
 		}
 	}
 	walk(New("test"))
-	for _, name := range unasked {
+	for _, name := range confirmationOptional {
 		if !slices.Contains(guarded, name) {
 			t.Errorf("there is no destructive command %q", name)
 		}

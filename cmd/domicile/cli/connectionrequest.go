@@ -16,16 +16,16 @@ import (
 
 func newConnectionRequestCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := noun[api.ConnectionRequest]{
+	n := resource[api.ConnectionRequest]{
 		target: t, columns: "ORGANIZATION organization.slug, STATE state, ISSUER issuer, CLIENT ID client_id, UPDATED updated_at, ID id",
-		none: "No requests.", more: changesOf,
-		first: "id, name, organization, connection, state, version, note, author, reviewer, issuer, client id, auth method, secret expires, scopes",
+		emptyText: "No requests.", extraRows: requestChangeRows,
+		firstRows: "id, name, organization, connection, state, version, note, author, reviewer, issuer, client id, auth method, secret expires, scopes",
 	}
-	check := noun[api.Discovery]{target: t}
-	return group("request", "Requests to connect an identity provider, and their review", t,
+	check := resource[api.Discovery]{target: t}
+	return newCommandGroup("request", "Requests to connect an identity provider, and their review", t,
 		newConnectionRequestCreateCommand(n), newConnectionRequestEditCommand(n), newConnectionRequestListCommand(n), newReviewCommand(t),
-		show(n, "get", do.GetConnectionRequest, "Show a request and what it would change"),
-		show(check, "check", do.CheckConnectionRequest, "Ask the provider again what it says of itself"),
+		newShowCommand(n, "get", do.GetConnectionRequest, "Show a request and what it would change"),
+		newShowCommand(check, "check", do.CheckConnectionRequest, "Ask the provider again what it says of itself"),
 		newConnectionRequestStepCommand(n, "submit", do.SubmitConnectionRequest, "Submit a request for review"),
 		newConnectionRequestStepCommand(n, "withdraw", do.WithdrawConnectionRequest, "Make a request a draft again"),
 		newConnectionRequestReviewCommand(n, "return", do.ReturnConnectionRequest, "Request changes (operator)"),
@@ -33,21 +33,21 @@ func newConnectionRequestCommand() *cobra.Command {
 		newConnectionRequestStepCommand(n, "activate", do.ActivateConnectionRequest, "Put an approved request in force"),
 		newConnectionRequestStepCommand(n, "disable", do.DisableConnectionRequest, "Turn the request's connection off (operator)"),
 		newConnectionRequestStepCommand(n, "enable", do.EnableConnectionRequest, "Turn the request's connection on again (operator)"),
-		say(t, "delete", do.DeleteConnectionRequest, "Delete a request that is not in force", "Request %s is deleted."))
+		newActionCommand(t, "delete", do.DeleteConnectionRequest, "Delete a request that is not in force", "Request %s is deleted."))
 }
 
-func newConnectionRequestCreateCommand(n noun[api.ConnectionRequest]) *cobra.Command {
+func newConnectionRequestCreateCommand(n resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create ORGANIZATION", Short: "Make a draft; the provider is asked at once what it says of itself", Args: Arguments(cobra.ExactArgs(1)),
+		Use: "create ORGANIZATION", Short: "Make a draft; the provider is asked at once what it says of itself", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile request create acme --issuer https://login.acme.example --client-id domicile --client-secret-file secret \\\n" +
 			"  --domain acme.example --break-glass it@acme.example\n" +
 			"domicile request create acme --connection CONNECTION-ID --just-in-time",
 	}
-	fields := fieldsOf(cmd, reflect.TypeFor[api.RequestFields]())
+	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
 	connection := cmd.Flags().String("connection", "",
 		"which connection it changes: what no flag names stays as it is in force; without it a new one is asked for")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if *connection == "" && fields.required(cmd) != nil {
+		if *connection == "" && fields.checkRequired(cmd) != nil {
 			return Usagef("--issuer and --client-id are required, or --connection")
 		}
 		body, err := fields.body(cmd)
@@ -57,48 +57,48 @@ func newConnectionRequestCreateCommand(n noun[api.ConnectionRequest]) *cobra.Com
 		if *connection != "" {
 			body["connection"] = *connection
 		}
-		return n.show(cmd, api.Do.CreateConnectionRequest.Row, args, body)
+		return n.show(cmd, api.Do.CreateConnectionRequest.Spec, args, body)
 	}
 	return cmd
 }
 
-// kept returns a registration for an update that keeps the client secret, whose expiry date is already stored.
-func kept(r api.Registration) api.Registration {
+// withoutSecretExpiry returns a registration for an update that keeps the client secret, whose expiry date is already stored.
+func withoutSecretExpiry(r api.Registration) api.Registration {
 	r.SecretExpires = nil
 	return r
 }
 
-// asMembers returns a body as its members, so that they can be overridden. Nil lists are left out.
-func asMembers(body any) (map[string]any, error) {
-	text, err := json.Marshal(body)
+// toJSONMap returns a body as its members, so that they can be overridden. Nil lists are left out.
+func toJSONMap(body any) (map[string]any, error) {
+	data, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
-	var members map[string]any
-	err = json.Unmarshal(text, &members)
-	maps.DeleteFunc(members, func(name string, value any) bool { return value == nil || name == "client_secret" })
-	return members, err
+	var fields map[string]any
+	err = json.Unmarshal(data, &fields)
+	maps.DeleteFunc(fields, func(name string, value any) bool { return value == nil || name == "client_secret" })
+	return fields, err
 }
 
-func newConnectionRequestEditCommand(n noun[api.ConnectionRequest]) *cobra.Command {
+func newConnectionRequestEditCommand(n resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: use("edit", api.Do.EditConnectionRequest.Row), Short: "Change what the flags name; the request is a draft again", Args: Arguments(cobra.ExactArgs(2)),
+		Use: usageLine("edit", api.Do.EditConnectionRequest.Spec), Short: "Change what the flags name; the request is a draft again", Args: ValidateArgs(cobra.ExactArgs(2)),
 	}
-	fields := fieldsOf(cmd, reflect.TypeFor[api.RequestFields]())
+	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		old, err := call(n.target, cmd, api.Do.GetConnectionRequest, args, nil)
+		old, err := callOperation(n.target, cmd, api.Do.GetConnectionRequest, args, nil)
 		if err != nil {
 			return err
 		}
-		body, err := asMembers(editOf(&old))
+		body, err := toJSONMap(toRequestEdit(&old))
 		if err != nil {
 			return err
 		}
-		if err := fields.onto(cmd, body); err != nil {
+		if err := fields.applyTo(cmd, body); err != nil {
 			return err
 		}
-		err = n.show(cmd, api.Do.EditConnectionRequest.Row, args, body)
-		if refused, ok := errors.AsType[*apiError](err); ok && refused.Field == "client_secret" {
+		err = n.show(cmd, api.Do.EditConnectionRequest.Spec, args, body)
+		if apiErr, ok := errors.AsType[*apiError](err); ok && apiErr.Field == "client_secret" {
 			err = fmt.Errorf("%w (--client-secret-file, or --auth-method private_key_jwt)", err)
 		}
 		return err
@@ -106,10 +106,10 @@ func newConnectionRequestEditCommand(n noun[api.ConnectionRequest]) *cobra.Comma
 	return cmd
 }
 
-// editOf returns a request in the form that an update sends.
-func editOf(r *api.ConnectionRequest) api.ConnectionRequestEdit {
+// toRequestEdit returns a request in the form that an update sends.
+func toRequestEdit(r *api.ConnectionRequest) api.ConnectionRequestEdit {
 	edit := api.ConnectionRequestEdit{Version: r.Version, RequestFields: api.RequestFields{
-		Registration: kept(r.Registration), BreakGlass: r.BreakGlass, Phone: r.Phone, DirectorySync: r.DirectorySync,
+		Registration: withoutSecretExpiry(r.Registration), BreakGlass: r.BreakGlass, Phone: r.Phone, DirectorySync: r.DirectorySync,
 	}}
 	for _, domain := range r.Domains {
 		edit.Domains = append(edit.Domains, domain.Name)
@@ -117,30 +117,30 @@ func editOf(r *api.ConnectionRequest) api.ConnectionRequestEdit {
 	return edit
 }
 
-func newConnectionRequestListCommand(n noun[api.ConnectionRequest]) *cobra.Command {
-	cmd := list(n, "list", api.Do.ReviewConnectionRequests, "List an organization's requests, or those of all (operator)")
-	cmd.Use, cmd.Args = "list [ORGANIZATION]", Arguments(cobra.MaximumNArgs(1))
-	ofAll := cmd.RunE
+func newConnectionRequestListCommand(n resource[api.ConnectionRequest]) *cobra.Command {
+	cmd := newListCommand(n, "list", api.Do.ReviewConnectionRequests, "List an organization's requests, or those of all (operator)")
+	cmd.Use, cmd.Args = "list [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
+	listAllRequests := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 {
-			return n.list(cmd, api.Do.ListConnectionRequests.Row, args, nil, 0)
+			return n.list(cmd, api.Do.ListConnectionRequests.Spec, args, nil, 0)
 		}
-		return ofAll(cmd, args)
+		return listAllRequests(cmd, args)
 	}
 	return cmd
 }
 
 func newConnectionRequestStepCommand(
-	n noun[api.ConnectionRequest], verb string, o api.Operation[api.ConnectionRequestStep, api.ConnectionRequest], short string,
+	n resource[api.ConnectionRequest], verb string, o api.Operation[api.ConnectionRequestStep, api.ConnectionRequest], short string,
 ) *cobra.Command {
-	return &cobra.Command{Use: use(verb, o.Row), Short: short, Args: Arguments(cobra.ExactArgs(2)), RunE: func(cmd *cobra.Command, args []string) error {
-		return n.show(cmd, o.Row, args, api.None{})
+	return &cobra.Command{Use: usageLine(verb, o.Spec), Short: short, Args: ValidateArgs(cobra.ExactArgs(2)), RunE: func(cmd *cobra.Command, args []string) error {
+		return n.show(cmd, o.Spec, args, api.None{})
 	}}
 }
 
 // newConnectionRequestReviewCommand creates a review step, in which the operator names the reviewed version.
-func newConnectionRequestReviewCommand[In any](n noun[api.ConnectionRequest], verb string, o api.Operation[In, api.ConnectionRequest], short string) *cobra.Command {
-	cmd := show(n, verb, o, short)
+func newConnectionRequestReviewCommand[In any](n resource[api.ConnectionRequest], verb string, o api.Operation[In, api.ConnectionRequest], short string) *cobra.Command {
+	cmd := newShowCommand(n, verb, o, short)
 	cmd.Use += " --version N"
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -152,29 +152,29 @@ func newConnectionRequestReviewCommand[In any](n noun[api.ConnectionRequest], ve
 	return cmd
 }
 
-// changesOf shows what activating a request would change, and the provider's response.
-func changesOf(r *api.ConnectionRequest) [][]string {
-	rows := [][]string{scopesOf(&r.Registration)}
+// requestChangeRows shows what activating a request would change, and the provider's response.
+func requestChangeRows(r *api.ConnectionRequest) [][]string {
+	rows := [][]string{scopesRow(&r.Registration)}
 	for _, c := range r.Changes {
-		rows = append(rows, []string{"change of " + c.Field, anything(c.From) + " -> " + anything(c.To)})
+		rows = append(rows, []string{"change of " + c.Field, formatJSONValue(c.From) + " -> " + formatJSONValue(c.To)})
 	}
 	if r.Refused {
 		rows = append(rows, []string{"warning", "the provider does not know this client, or refuses its secret"})
 	}
-	return append(rows, found(r.Discovery)...)
+	return append(rows, discoveryRows(r.Discovery)...)
 }
 
-// anything shows a value of JSON.
-func anything(value any) string {
+// formatJSONValue shows a value of JSON.
+func formatJSONValue(value any) string {
 	switch value := value.(type) {
 	case nil:
 		return "-"
 	case []any:
-		texts := make([]string, len(value))
+		items := make([]string, len(value))
 		for i := range value {
-			texts[i] = anything(value[i])
+			items[i] = formatJSONValue(value[i])
 		}
-		return strings.Join(texts, ", ")
+		return strings.Join(items, ", ")
 	case float64: // fmt would write a year of seconds as 3.1536e+07
 		return strconv.FormatFloat(value, 'f', -1, 64)
 	default:

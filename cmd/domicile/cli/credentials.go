@@ -12,32 +12,32 @@ import (
 
 func newCredentialsCommand() *cobra.Command {
 	t := new(target)
-	n := noun[api.Credentials]{
+	n := resource[api.Credentials]{
 		target: t, columns: "EMAIL email, IS standing, PASSKEYS passkeys, LAST USED, CODES LEFT recovery_codes_left, CHANGED updated_at, ID id",
-		none: "No credentials.", computed: map[string]func(*api.Credentials) string{"LAST USED": lastUsed},
+		emptyText: "No credentials.", computed: map[string]func(*api.Credentials) string{"LAST USED": formatLastUsed},
 	}
-	return group("credentials", "What root users, break-glass addresses and invited people sign in with", t,
-		list(n, "list", api.Do.ListCredentials, "List addresses with passkeys, recovery codes or a link to set them up"), newCredentialsDeleteCommand(t), newCredentialsMailCommand(t))
+	return newCommandGroup("credentials", "What root users, break-glass addresses and invited people sign in with", t,
+		newListCommand(n, "list", api.Do.ListCredentials, "List addresses with passkeys, recovery codes or a link to set them up"), newCredentialsDeleteCommand(t), newCredentialsMailCommand(t))
 }
 
 func newCredentialsDeleteCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use: "delete ORGANIZATION CREDENTIALS-ID|EMAIL", Short: "Delete an address's passkeys and recovery codes, and end its sessions",
-		Args: Arguments(cobra.ExactArgs(2)),
+		Args: ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, path, err := t.find(cmd, api.Do.ListCredentials.Row, args[:1])
+			c, path, err := t.resolvePath(cmd, api.Do.ListCredentials.Spec, args[:1])
 			if err != nil {
 				return err
 			}
-			all, err := every[api.Credentials](cmd.Context(), c, path, "credentials", nil, 0)
+			all, err := listAll[api.Credentials](cmd.Context(), c, path, "credentials", nil, 0)
 			if err != nil {
 				return err
 			}
 			id := args[1]
-			if at := slices.IndexFunc(all, func(held api.Credentials) bool { return strings.EqualFold(held.Email, id) }); at >= 0 {
-				id = all[at].ID
+			if i := slices.IndexFunc(all, func(cred api.Credentials) bool { return strings.EqualFold(cred.Email, id) }); i >= 0 {
+				id = all[i].ID
 			}
-			return t.do(cmd, api.Do.DeleteCredentials.Row, []string{args[0], id}, nil, "Passkeys and recovery codes are gone.")
+			return t.sendAndReport(cmd, api.Do.DeleteCredentials.Spec, []string{args[0], id}, nil, "Passkeys and recovery codes are gone.")
 		},
 	}
 }
@@ -45,20 +45,20 @@ func newCredentialsDeleteCommand(t *target) *cobra.Command {
 func newCredentialsMailCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use: "mail ORGANIZATION EMAIL", Short: "Mail an address the link to set up passkeys and recovery codes",
-		Args: Arguments(cobra.ExactArgs(2)),
+		Args: ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return t.do(cmd, api.Do.MailSetup.Row, args[:1], api.SetupMail{Email: args[1]}, "A link is on its way to %s; it works for 24 hours, and once.", args[1])
+			return t.sendAndReport(cmd, api.Do.MailSetup.Spec, args[:1], api.SetupMail{Email: args[1]}, "A link is on its way to %s; it works for 24 hours, and once.", args[1])
 		},
 	}
 }
 
-// lastUsed returns when one of an address's passkeys was last used.
-func lastUsed(c *api.Credentials) string {
+// formatLastUsed returns when one of an address's passkeys was last used.
+func formatLastUsed(c *api.Credentials) string {
 	var last *time.Time
 	for _, p := range c.Passkeys {
 		if p.LastUsed != nil && (last == nil || p.LastUsed.After(*last)) {
 			last = p.LastUsed
 		}
 	}
-	return dayOrNever(last)
+	return formatTimeOrNever(last)
 }

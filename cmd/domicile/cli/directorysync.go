@@ -8,16 +8,16 @@ import (
 
 func newDirectorySyncCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := organizationNoun(t)
-	return group("directory-sync", "Requests for SCIM, and their review", t,
-		show(n, "request", do.RequestDirectorySync, ""), show(n, "withdraw", do.WithdrawDirectorySync, "Withdraw the request"),
-		show(n, "return", do.ReturnDirectorySync, "Return the request with a note (operator)"), show(n, "approve", do.ApproveDirectorySync, "Approve the request (operator)"),
-		show(n, "activate", do.ActivateDirectorySync, ""))
+	n := organizationResource(t)
+	return newCommandGroup("directory-sync", "Requests for SCIM, and their review", t,
+		newShowCommand(n, "request", do.RequestDirectorySync, ""), newShowCommand(n, "withdraw", do.WithdrawDirectorySync, "Withdraw the request"),
+		newShowCommand(n, "return", do.ReturnDirectorySync, "Return the request with a note (operator)"), newShowCommand(n, "approve", do.ApproveDirectorySync, "Approve the request (operator)"),
+		newShowCommand(n, "activate", do.ActivateDirectorySync, ""))
 }
 
 func newReviewCommand(t *target) *cobra.Command {
-	n := noun[api.Review]{
-		target: t, none: "Nothing waits for a review.",
+	n := resource[api.Review]{
+		target: t, emptyText: "Nothing waits for a review.",
 		columns: "ORGANIZATION organization.slug, ASKS FOR, ISSUER issuer, SINCE since, VERSION version, REQUEST id",
 		computed: map[string]func(*api.Review) string{"ASKS FOR": func(r *api.Review) string {
 			switch {
@@ -29,5 +29,5 @@ func newReviewCommand(t *target) *cobra.Command {
 			return "connection"
 		}},
 	}
-	return list(n, "review", api.Do.ReviewRequests, "List all that waits for the operator's review, requests for SCIM too")
+	return newListCommand(n, "review", api.Do.ReviewRequests, "List all that waits for the operator's review, requests for SCIM too")
 }

@@ -13,40 +13,40 @@ import (
 
 func newDomainCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := noun[api.Domain]{
+	n := resource[api.Domain]{
 		target: t, columns: "NAME name, STATE state, LEADS HERE belongs, VERIFIED verified_at, CHECKED checked_at",
-		none: "No domains.", first: "name, state, leads people here, verified, checked", more: resolversOf,
+		emptyText: "No domains.", firstRows: "name, state, leads people here, verified, checked", extraRows: resolverRows,
 	}
-	return group("domain", "E-mail domains of an organization, and the proof of them", t,
-		list(n, "list", do.ListDomains, "List domains and claims"), newDomainClaimCommand(n),
-		show(n, "get", do.GetDomain, "Show a domain and the record that proves it"), newDomainVerifyCommand(n),
-		say(t, "delete", do.DeleteDomain, "Give a domain up", "Domain %s is given up."),
-		show(noun[api.DomainLookup]{target: t, first: "name, known"}, "lookup", do.LookUpDomain, "Show whether this region knows a domain, and where it leads"))
+	return newCommandGroup("domain", "E-mail domains of an organization, and the proof of them", t,
+		newListCommand(n, "list", do.ListDomains, "List domains and claims"), newDomainClaimCommand(n),
+		newShowCommand(n, "get", do.GetDomain, "Show a domain and the record that proves it"), newDomainVerifyCommand(n),
+		newActionCommand(t, "delete", do.DeleteDomain, "Give a domain up", "Domain %s is given up."),
+		newShowCommand(resource[api.DomainLookup]{target: t, firstRows: "name, known"}, "lookup", do.LookUpDomain, "Show whether this region knows a domain, and where it leads"))
 }
 
-func newDomainClaimCommand(n noun[api.Domain]) *cobra.Command {
+func newDomainClaimCommand(n resource[api.Domain]) *cobra.Command {
 	return &cobra.Command{
-		Use: use("claim", api.Do.GetDomain.Row), Short: "Claim a domain; says which record proves it", Args: Arguments(cobra.ExactArgs(2)),
+		Use: usageLine("claim", api.Do.GetDomain.Spec), Short: "Claim a domain; says which record proves it", Args: ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return n.show(cmd, api.Do.ClaimDomain.Row, args[:1], api.NewDomain{Name: args[1]})
+			return n.show(cmd, api.Do.ClaimDomain.Spec, args[:1], api.NewDomain{Name: args[1]})
 		},
 	}
 }
 
-func newDomainVerifyCommand(n noun[api.Domain]) *cobra.Command {
-	cmd := commandFor("verify", api.Do.VerifyDomain.Row, "Look for the record now", func(cmd *cobra.Command, args []string, _ any) error {
-		checked, err := call(n.target, cmd, api.Do.VerifyDomain, args, nil)
+func newDomainVerifyCommand(n resource[api.Domain]) *cobra.Command {
+	cmd := newOperationCommand("verify", api.Do.VerifyDomain.Spec, "Look for the record now", func(cmd *cobra.Command, args []string, _ any) error {
+		checked, err := callOperation(n.target, cmd, api.Do.VerifyDomain, args, nil)
 		if err != nil {
 			return err
 		}
-		return cmp.Or(n.print(cmd, &checked), unproved(&checked))
+		return cmp.Or(n.print(cmd, &checked), domainVerificationError(&checked))
 	})
 	cmd.Long = "Looks for the record now. The exit status is 0 where it was found, and 1 where it was not."
 	return cmd
 }
 
-// unproved describes the expected and the found records; nil if the domain is verified.
-func unproved(d *api.Domain) error {
+// domainVerificationError describes the expected and the found records; nil if the domain is verified.
+func domainVerificationError(d *api.Domain) error {
 	if d.Look == nil || d.Record == nil || d.Look.Outcome == "found" {
 		return nil
 	}
@@ -55,19 +55,19 @@ func unproved(d *api.Domain) error {
 			d.Name, d.Look.Outcome, d.Look.FoundAt, d.Record.Name, d.Look.Enter)
 	}
 	var found []string
-	for _, said := range answersOf(d.Look) {
-		if !slices.Contains(found, said) {
-			found = append(found, said)
+	for _, result := range resolverResults(d.Look) {
+		if !slices.Contains(found, result) {
+			found = append(found, result)
 		}
 	}
 	return fmt.Errorf("%s is not proved (%s): wanted is the %s record %s with the value %s, and found was: %s",
 		d.Name, d.Look.Outcome, d.Record.Type, d.Record.Name, d.Record.Value, strings.Join(found, "; "))
 }
 
-// answersOf lists the answer of each resolver.
-func answersOf(look *api.DomainLook) []string {
+// resolverResults lists the answer of each resolver.
+func resolverResults(lookup *api.DomainLook) []string {
 	var all []string
-	for _, resolver := range look.Resolvers {
+	for _, resolver := range lookup.Resolvers {
 		switch {
 		case resolver.Problem != "":
 			all = append(all, resolver.Problem)
@@ -82,11 +82,11 @@ func answersOf(look *api.DomainLook) []string {
 	return all
 }
 
-func resolversOf(d *api.Domain) [][]string {
+func resolverRows(d *api.Domain) [][]string {
 	var rows [][]string
 	if d.Look != nil {
-		for i, answer := range answersOf(d.Look) {
-			rows = append(rows, []string{fmt.Sprintf("resolver %d", i+1), answer})
+		for i, result := range resolverResults(d.Look) {
+			rows = append(rows, []string{fmt.Sprintf("resolver %d", i+1), result})
 		}
 	}
 	return rows

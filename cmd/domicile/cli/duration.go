@@ -8,25 +8,25 @@ import (
 	"domicile/text"
 )
 
-// duration is the value of a flag that takes a span of time, such as 365d or 1w12h.
-type duration time.Duration
+// durationValue is the value of a flag that takes a span of time, such as 365d or 1w12h.
+type durationValue time.Duration
 
 // durationVar adds a flag that takes a duration; without it the duration is 0.
-func durationVar(flags *pflag.FlagSet, at *time.Duration, name, usage string) {
-	flags.Var((*duration)(at), name, usage)
+func durationVar(flags *pflag.FlagSet, p *time.Duration, name, usage string) {
+	flags.Var((*durationValue)(p), name, usage)
 }
 
 // Set implements pflag.Value.
-func (d *duration) Set(given string) error {
-	parsed, err := text.Duration(given)
+func (d *durationValue) Set(s string) error {
+	parsed, err := text.ParseDuration(s)
 	if err == nil {
-		*d = duration(parsed)
+		*d = durationValue(parsed)
 	}
 	return err
 }
 
 // String implements pflag.Value. The zero value is "0", so that pflag shows no default.
-func (d *duration) String() string {
+func (d *durationValue) String() string {
 	if *d == 0 {
 		return "0"
 	}
@@ -34,29 +34,29 @@ func (d *duration) String() string {
 }
 
 // Type implements pflag.Value.
-func (d *duration) Type() string { return "duration" }
+func (d *durationValue) Type() string { return "duration" }
 
-// moment is the value of a flag for a future time: a duration from now, or the last day.
-type moment struct {
+// expiryValue is the value of a flag for a future time: a duration from now, or the last day.
+type expiryValue struct {
 	time.Time
-	given string
+	raw string
 }
 
 // Set implements pflag.Value.
-func (m *moment) Set(given string) (err error) {
-	m.given = given
-	if life, ok := text.Duration(given); ok == nil {
-		m.Time = time.Now().Add(life).UTC().Truncate(time.Second)
+func (m *expiryValue) Set(s string) (err error) {
+	m.raw = s
+	if ttl, parseErr := text.ParseDuration(s); parseErr == nil {
+		m.Time = time.Now().Add(ttl).UTC().Truncate(time.Second)
 		return nil
 	}
-	if m.Time, err = text.Moment(given); err != nil {
-		_, err = text.Duration(given)
+	if m.Time, err = text.ParseTime(s); err != nil {
+		_, err = text.ParseDuration(s)
 	}
 	return err
 }
 
 // String implements pflag.Value.
-func (m *moment) String() string { return m.given }
+func (m *expiryValue) String() string { return m.raw }
 
 // Type implements pflag.Value.
-func (m *moment) Type() string { return "duration" }
+func (m *expiryValue) Type() string { return "duration" }

@@ -23,10 +23,10 @@ import (
 // moveAcme moves the organization acme to a cluster of the region eu.
 func (s *shell) moveAcme(to *shell) {
 	s.t.Helper()
-	target := []string{"org", "move", "acme", "--to-url", to.url, "--to-token-file", to.file}
-	s.fails(1, "an owner has to consent", target...)
+	target := []string{"org", "move", "acme", "--to-url", to.url, "--to-token-file", to.tokenFile}
+	s.expectError(1, "an owner has to consent", target...)
 	o, _ := s.ledgerView().OrganizationBySlug("acme")
-	s.ledger.Must(o.Record().ID, &command.StepMove{To: directory.MoveConsented})
+	s.ledger.MustApply(o.Record().ID, &command.StepMove{To: directory.MoveConsented})
 	s.run(target...)
 }
 
@@ -34,12 +34,12 @@ func TestUserErase_leavesNoValueInAnyOutput(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	var ann api.User
-	s.json(&ann, "user", "invite", "acme", "marker1@acme.example")
+	s.runJSON(&ann, "user", "invite", "acme", "marker1@acme.example")
 	o, _ := s.ledgerView().OrganizationBySlug("acme")
 	org := o.Record().ID
-	s.ledger.Must(org, &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
-	s.ledger.Must(org, &command.ConvertUsers{IDs: []directory.ResourceID{directory.ResourceID(ann.ID)}, To: directory.SourceSCIM})
-	idp := s.scim("acme")
+	s.ledger.MustApply(org, &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
+	s.ledger.MustApply(org, &command.ConvertUsers{IDs: []directory.ResourceID{directory.ResourceID(ann.ID)}, To: directory.SourceSCIM})
+	idp := s.scimRequester("acme")
 	idp(http.MethodPut, "/Users/"+ann.ID, `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"marker2@acme.example",
 		"externalId":"marker-id","displayName":"Ann Marker","title":"Marker","emails":[{"value":"marker3@acme.example"}]}`)
 	group := idp(http.MethodPost, "/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Sales"}`)["id"].(string)
@@ -50,8 +50,8 @@ func TestUserErase_leavesNoValueInAnyOutput(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "audit.jsonl")
 		s.run("audit", "export", "acme", "--out", path)
 		file, err := os.ReadFile(path)
-		log, invalid := auditfile.Verify(file) // This test's node does not append a signature.
-		if err := errors.Join(err, invalid); err != nil {
+		log, verifyErr := auditfile.Verify(file) // This test's node does not append a signature.
+		if err := errors.Join(err, verifyErr); err != nil {
 			t.Fatal(err)
 		}
 		return file, log
@@ -61,15 +61,15 @@ func TestUserErase_leavesNoValueInAnyOutput(t *testing.T) {
 	s.run("user", "erase", "acme", ann.ID, "--yes")
 
 	file, after := exportAudit()
-	if err := after.Continues(before, s.ledger.Now()); err != nil {
+	if err := after.VerifyContinuity(before, s.ledger.Now()); err != nil {
 		t.Error(err)
 	}
-	outputs, view := s.exported(), s.ledgerView()
+	outputs, view := s.exportFiles(), s.ledgerView()
 	outputs["sync log as CSV"] = s.run("sync-log", "list", "acme", "--csv")
 	outputs["audit log as CSV"] = s.run("audit", "list", "acme", "--csv")
 	var snapshot, archive bytes.Buffer
 	o, _ = view.Organization(org)
-	if err := errors.Join(view.Snapshot(&snapshot), view.Archive(&archive, o, state.Whole)); err != nil {
+	if err := errors.Join(view.Snapshot(&snapshot), view.Archive(&archive, o, state.FullScope)); err != nil {
 		t.Fatal(err)
 	}
 	outputs["audit export"], outputs["snapshot"], outputs["archive"] = string(file), snapshot.String(), archive.String()
@@ -100,60 +100,60 @@ func TestImport_erasedPeopleStayErased(t *testing.T) {
 			if c.invited {
 				s.run("user", "invite", "acme", "ann@acme.example")
 			}
-			s.imports(0, file, "--organization", "acme")
+			s.runImport(0, file, "--organization", "acme")
 			s.run("user", "delete", "acme", "ann@acme.example", "--erase", "--yes")
 			if c.moves {
 				eu := newOtherCluster(t, 1)
 				s.moveAcme(eu)
 				s = eu
 			}
-			s.imports(1, file, "--organization", "acme").want(t, "people", map[string]int{"refused": 1})
+			s.runImport(1, file, "--organization", "acme").wantCounts(t, "people", map[string]int{"refused": 1})
 
 			// A new person can have the address, and does not get the role of the erased one.
 			s.run("user", "invite", "acme", "ann@acme.example")
-			s.imports(1, file, "--organization", "acme").want(t, "people", map[string]int{"refused": 1})
+			s.runImport(1, file, "--organization", "acme").wantCounts(t, "people", map[string]int{"refused": 1})
 			s.provision("acme", "ann@acme.example", "ann@acme.example")
 			if o, _ := s.ledgerView().OrganizationBySlug("acme"); o.GrantCount() != 0 {
 				t.Error("the new person has the role of the erased one")
 			}
 
 			s.run("org", "create", "globex")
-			s.imports(0, file, "--organization", "globex").want(t, "people", map[string]int{"created": 1})
+			s.runImport(0, file, "--organization", "globex").wantCounts(t, "people", map[string]int{"created": 1})
 		})
 	}
 }
 
 func TestOrgCopy_erasureInACopyDoesNotAffectTheOriginal(t *testing.T) {
 	const name = "eu-20261222T200000Z.backup"
-	place, us := t.TempDir(), newShell(t)
+	location, us := t.TempDir(), newShell(t)
 	eu := newOtherCluster(t, 1, func(p *services.Parts) {
 		p.Backups = &backup.Store{
-			Place: backup.Directory{Path: place, AnyDisk: true}, Identity: p.Identity,
+			Location: backup.Directory{Path: location, AllowLocalDisk: true}, Identity: p.Identity,
 			Open: func(r io.Reader) (io.Reader, error) { return r, nil },
 		}
 	})
 	us.run("org", "create", "acme", "--domain", "acme.example")
 	var ann api.User
-	us.json(&ann, "user", "invite", "acme", "ann@acme.example")
-	us.run("org", "copy", "acme", "--to-url", eu.url, "--to-token-file", eu.file)
+	us.runJSON(&ann, "user", "invite", "acme", "ann@acme.example")
+	us.run("org", "copy", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
 	eu.run("user", "delete", "acme", ann.ID, "--erase", "--yes")
 	eu.run("org", "delete", "acme", "--yes")
 	us.moveAcme(eu)
-	eu.run("backup", "create", "--out", filepath.Join(place, name))
+	eu.run("backup", "create", "--out", filepath.Join(location, name))
 	eu.run("org", "delete", "acme", "--yes")
 	eu.run("org", "restore", "acme", "--from", name, "--yes")
 	eu.run("user", "get", "acme", "ann@acme.example")
 }
 
-func mirrorDropsWhatWasWithheldWithoutAKey(s *saas) {
+func testMirrorDropsWithheldAttributesAfterKeyRevocation(s *mirrorFixture) {
 	const attributes = "SELECT attributes FROM domicile.people"
-	s.hire("ada")
+	s.createUsers("ada")
 	s.withKey("--attribute", "title").catchUp()
-	s.has(attributes, `{"title": "Engineer"}`)
+	s.wantRows(attributes, `{"title": "Engineer"}`)
 	var keys []api.Key
-	s.json(&keys, "key", "list")
+	s.runJSON(&keys, "key", "list")
 	s.run("key", "revoke", keys[0].ID, "--yes")
 	s.run("org", "update", "acme", "--withhold", "title")
-	s.withKey("--attribute", "title").follows()
-	s.has(attributes, "{}")
+	s.withKey("--attribute", "title").catchUpFromEvents()
+	s.wantRows(attributes, "{}")
 }

@@ -20,7 +20,7 @@ import (
 
 func newEventsCommand() *cobra.Command {
 	t := new(target)
-	return group("events", "What changes in a region, as applications hear of it", t, newEventsTailCommand(t))
+	return newCommandGroup("events", "What changes in a region, as applications hear of it", t, newEventsTailCommand(t))
 }
 
 func newEventsTailCommand(t *target) *cobra.Command {
@@ -28,20 +28,20 @@ func newEventsTailCommand(t *target) *cobra.Command {
 	var once, logs bool
 	var last int
 	cmd := &cobra.Command{
-		Use: "tail", Short: "Show events as they happen", Args: Arguments(cobra.NoArgs),
+		Use: "tail", Short: "Show events as they happen", Args: ValidateArgs(cobra.NoArgs),
 		Long: "Shows the last events of the region, or of one organization, and then what happens: one event in each line, and with -o json the event itself.\n" +
 			"--after goes on after an event that you have; --after oldest begins with the first that is kept.",
 		Example: "domicile events tail --of acme",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, path, err := t.find(cmd, api.Do.Region.ListEvents.Row, nil)
+			c, path, err := t.resolvePath(cmd, api.Do.Region.ListEvents.Spec, nil)
 			if err != nil {
 				return err
 			}
-			names := names{client: c, known: make(map[string]string)}
-			begins := !cmd.Flags().Changed("after")
+			names := nameCache{client: c, byPath: make(map[string]string)}
+			showRecent := !cmd.Flags().Changed("after")
 			for cmd.Context().Err() == nil {
 				query := url.Values{"after": {after}}
-				if begins {
+				if showRecent {
 					query.Set("last", strconv.Itoa(last))
 				}
 				if logs {
@@ -52,7 +52,7 @@ func newEventsTailCommand(t *target) *cobra.Command {
 				}
 				var page api.Events
 				err := c.call(cmd.Context(), http.MethodGet, path+"?"+query.Encode(), nil, &page)
-				if refused, isRefused := errors.AsType[*apiError](err); err != nil && (once || isRefused && refused.Status < http.StatusInternalServerError) {
+				if apiErr, isAPIError := errors.AsType[*apiError](err); err != nil && (once || isAPIError && apiErr.Status < http.StatusInternalServerError) {
 					return err
 				} else if err != nil { // the region comes back
 					if cmd.Context().Err() == nil {
@@ -61,15 +61,15 @@ func newEventsTailCommand(t *target) *cobra.Command {
 					_ = pause.For(cmd.Context(), 2*time.Second)
 					continue
 				}
-				begins = false
-				names.learn(page.Events)
+				showRecent = false
+				names.addUsers(page.Events)
 				for i := range page.Events {
 					line := ""
 					if t.IsJSON() {
 						raw, _ := json.Marshal(&page.Events[i])
-						line = string(visibleJSON(raw))
+						line = string(sanitizeJSON(raw))
 					} else {
-						line = names.line(cmd.Context(), &page.Events[i], t.owner == "")
+						line = names.formatEvent(cmd.Context(), &page.Events[i], t.owner == "")
 					}
 					if _, err := fmt.Fprintln(cmd.OutOrStdout(), line); err != nil {
 						return err
@@ -90,50 +90,50 @@ func newEventsTailCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// names looks up the display names for the ids in events.
-type names struct {
+// nameCache looks up the display names for the ids in events.
+type nameCache struct {
 	*client
-	known map[string]string // by path
+	byPath map[string]string // by path
 }
 
-func pathOfOrganization(e *api.Event) string {
+func eventOrganizationPath(e *api.Event) string {
 	return api.OrganizationsPath + "/" + url.PathEscape(e.Organization)
 }
 
-func pathOfUser(e *api.Event) string {
-	return pathOfOrganization(e) + "/users/" + url.PathEscape(e.User.ID)
+func eventUserPath(e *api.Event) string {
+	return eventOrganizationPath(e) + "/users/" + url.PathEscape(e.User.ID)
 }
 
-// learn caches names from events that have them, because the user may be deleted soon after.
-func (n names) learn(events []api.Event) {
+// addUsers caches names from events that have them, because the user may be deleted soon after.
+func (n nameCache) addUsers(events []api.Event) {
 	for i := range events {
 		if e := &events[i]; e.User != nil && e.User.UserName != "" {
-			n.known[pathOfUser(e)] = e.User.UserName
+			n.byPath[eventUserPath(e)] = e.User.UserName
 		}
 	}
 }
 
-// of returns a field of the resource at a path, or other if it cannot be read.
-func (n names) of(ctx context.Context, path, field, other string) string {
-	if n.known[path] == "" {
+// lookup returns a field of the resource at a path, or other if it cannot be read.
+func (n nameCache) lookup(ctx context.Context, path, field, fallback string) string {
+	if n.byPath[path] == "" {
 		var found map[string]any
 		_ = n.call(ctx, http.MethodGet, path, nil, &found)
 		name, _ := found[field].(string)
-		n.known[path] = cmp.Or(name, other)
+		n.byPath[path] = cmp.Or(name, fallback)
 	}
-	return n.known[path]
+	return n.byPath[path]
 }
 
-// line formats an event for people.
-func (n names) line(ctx context.Context, e *api.Event, region bool) string {
-	var about []string
-	add := func(what string) {
-		if what != "" {
-			about = append(about, what)
+// formatEvent formats an event for people.
+func (n nameCache) formatEvent(ctx context.Context, e *api.Event, withOrganization bool) string {
+	var details []string
+	add := func(detail string) {
+		if detail != "" {
+			details = append(details, detail)
 		}
 	}
 	if e.User != nil {
-		add(n.of(ctx, pathOfUser(e), "user_name", e.User.ID))
+		add(n.lookup(ctx, eventUserPath(e), "user_name", e.User.ID))
 	}
 	if e.Group != nil {
 		add("group " + e.Group.DisplayName)
@@ -144,63 +144,63 @@ func (n names) line(ctx context.Context, e *api.Event, region bool) string {
 	if add(e.Role); e.Type == "role.changed" && e.Role == "" {
 		add("no role")
 	}
-	about = append(about, e.Roles...)
+	details = append(details, e.Roles...)
 	add(e.Name)
 	if e.Log != nil {
 		add(e.Log.Subject)
 		add(e.Log.Detail)
 	}
-	if region && e.Name == "" {
-		add("at " + n.of(ctx, pathOfOrganization(e), "slug", e.Organization))
+	if withOrganization && e.Name == "" {
+		add("at " + n.lookup(ctx, eventOrganizationPath(e), "slug", e.Organization))
 	}
-	return fmt.Sprintf("%s  %-20s  %s  (%s)", second(e.Time), e.Type, visible(strings.Join(about, ", ")), e.ID)
+	return fmt.Sprintf("%s  %-20s  %s  (%s)", formatTimeWithSeconds(e.Time), e.Type, sanitize(strings.Join(details, ", ")), e.ID)
 }
 
 func newWebhookCommand() *cobra.Command {
 	t, do := new(target), api.Do.Region
-	n := noun[api.CreatedWebhook]{
+	n := resource[api.CreatedWebhook]{
 		target: t, columns: "NAME name, URL url, TYPES types, PAUSED paused, FAILING SINCE failing_since, GONE SINCE gone_since, ID id",
-		none: "No webhooks.", first: "secret, id, name, url",
-		more: func(w *api.CreatedWebhook) (rows [][]string) {
-			for _, try := range w.Tries {
-				rows = append(rows, []string{"try", fmt.Sprintf("%s  %s %s: %s", second(try.Time), try.Type, try.Event, answered(&try))})
+		emptyText: "No webhooks.", firstRows: "secret, id, name, url",
+		extraRows: func(w *api.CreatedWebhook) (rows [][]string) {
+			for _, delivery := range w.Tries {
+				rows = append(rows, []string{"try", fmt.Sprintf("%s  %s %s: %s", formatTimeWithSeconds(delivery.Time), delivery.Type, delivery.Event, formatDeliveryResult(&delivery))})
 			}
 			return rows
 		},
 	}
-	cmd := group("webhook", "Addresses that events are sent to", t,
-		show(n, "create", do.CreateWebhook, "Have events sent to an address, and show the secret, this once", "domicile webhook create --name Product --to https://product.example/events --type user."),
-		list(n, "list", do.ListWebhooks, "List webhooks"), show(n, "get", do.GetWebhook, "Show a webhook and its last deliveries"),
-		show(n, "update", do.UpdateWebhook, "Change a webhook; what no flag names stays", "domicile webhook update WEBHOOK-ID --paused"),
-		show(n, "rotate-secret", do.RotateWebhookSecret, "Give a webhook a new secret; the one before signs too"),
-		show(n, "finish-rotation", do.FinishWebhookRotation, "Sign with the newest secret only"),
-		show(n, "replay", do.ReplayWebhook, "Go on after another event, or pass over the one that is refused"),
-		testWebhookCommand(noun[api.Delivery]{target: t}),
-		say(t, "delete", do.DeleteWebhook, "Delete a webhook", "Webhook %s is deleted."))
+	cmd := newCommandGroup("webhook", "Addresses that events are sent to", t,
+		newShowCommand(n, "create", do.CreateWebhook, "Have events sent to an address, and show the secret, this once", "domicile webhook create --name Product --to https://product.example/events --type user."),
+		newListCommand(n, "list", do.ListWebhooks, "List webhooks"), newShowCommand(n, "get", do.GetWebhook, "Show a webhook and its last deliveries"),
+		newShowCommand(n, "update", do.UpdateWebhook, "Change a webhook; what no flag names stays", "domicile webhook update WEBHOOK-ID --paused"),
+		newShowCommand(n, "rotate-secret", do.RotateWebhookSecret, "Give a webhook a new secret; the one before signs too"),
+		newShowCommand(n, "finish-rotation", do.FinishWebhookRotation, "Sign with the newest secret only"),
+		newShowCommand(n, "replay", do.ReplayWebhook, "Go on after another event, or pass over the one that is refused"),
+		newWebhookTestCommand(resource[api.Delivery]{target: t}),
+		newActionCommand(t, "delete", do.DeleteWebhook, "Delete a webhook", "Webhook %s is deleted."))
 	cmd.PersistentFlags().StringVar(&t.owner, "of", "", "organization whose events (the whole region's when not given)")
 	return cmd
 }
 
-// answered describes a receiver's response.
-func answered(try *api.Delivery) string {
-	if try.Status == 0 {
-		return cmp.Or(try.Problem, "no answer")
+// formatDeliveryResult describes a receiver's response.
+func formatDeliveryResult(delivery *api.Delivery) string {
+	if delivery.Status == 0 {
+		return cmp.Or(delivery.Problem, "no answer")
 	}
-	return strings.TrimSpace(fmt.Sprint(try.Status, " ", try.Problem))
+	return strings.TrimSpace(fmt.Sprint(delivery.Status, " ", delivery.Problem))
 }
 
-func testWebhookCommand(n noun[api.Delivery]) *cobra.Command {
+func newWebhookTestCommand(n resource[api.Delivery]) *cobra.Command {
 	o := api.Do.Region.TestWebhook
-	cmd := commandFor("test", o.Row, "Send a test event", func(cmd *cobra.Command, args []string, _ any) error {
-		tried, err := call(n.target, cmd, o, args, nil)
+	cmd := newOperationCommand("test", o.Spec, "Send a test event", func(cmd *cobra.Command, args []string, _ any) error {
+		delivery, err := callOperation(n.target, cmd, o, args, nil)
 		if err != nil {
 			return err
 		}
-		if err := n.print(cmd, &tried); err != nil {
+		if err := n.print(cmd, &delivery); err != nil {
 			return err
 		}
-		if tried.Status < 200 || tried.Status > 299 {
-			return fmt.Errorf("the event was not taken: %s", answered(&tried))
+		if delivery.Status < 200 || delivery.Status > 299 {
+			return fmt.Errorf("the event was not taken: %s", formatDeliveryResult(&delivery))
 		}
 		return nil
 	})

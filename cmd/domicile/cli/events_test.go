@@ -34,8 +34,8 @@ func TestEvents_tail(t *testing.T) {
 }
 
 // A test of a webhook succeeds where its receiver took the event, and nowhere else.
-func TestField_typed05_webhookTest(t *testing.T) {
-	for answer, complaint := range map[string]string{
+func TestWebhookTest_failsUnlessReceiverAccepts(t *testing.T) {
+	for result, wantErr := range map[string]string{
 		`"status": 200`: "", `"status": 204`: "",
 		`"status": 404`: "the event was not taken: 404", `"status": 410`: "the event was not taken: 410", `"status": 500`: "the event was not taken: 500",
 		`"status": 301, "problem": "the answer leads to https://new.example/"`: "the event was not taken: 301 the answer leads to https://new.example/",
@@ -46,13 +46,13 @@ func TestField_typed05_webhookTest(t *testing.T) {
 				t.Errorf("%s %s", r.Method, r.URL)
 			}
 			w.Header().Set("Content-Type", "application/json")
-			_, _ = io.WriteString(w, `{"type": "webhook.test", `+answer+"}")
+			_, _ = io.WriteString(w, `{"type": "webhook.test", `+result+"}")
 		}))
-		s := &shell{t: t, url: region.URL, file: writeFile(t, "token", testToken+"\n")}
-		if complaint == "" {
+		s := &shell{t: t, url: region.URL, tokenFile: writeFile(t, "token", testToken+"\n")}
+		if wantErr == "" {
 			s.run("webhook", "test", "hook-1")
 		} else {
-			s.fails(1, complaint, "webhook", "test", "hook-1")
+			s.expectError(1, wantErr, "webhook", "test", "hook-1")
 		}
 		region.Close()
 	}

@@ -20,8 +20,8 @@ import (
 	"domicile/internal/api"
 )
 
-// noFile says why an operation that shows something of an organization has no file in an export.
-var noFile = map[string]string{
+// skippedInExport says why an operation that shows something of an organization has no file in an export.
+var skippedInExport = map[string]string{
 	api.Do.ExportAudit.ID:        "audit.json has its entries",
 	api.Do.GetUser.ID:            "users.json has all of it",
 	api.Do.GetSnapshot.ID:        "users.json and groups.json have what it tells of people",
@@ -32,45 +32,45 @@ var noFile = map[string]string{
 
 	api.Do.ListOrganizationKeyDescendants.ID: "keys.json and setup-links.json have them",
 
-	api.Do.GetTeam.ID:                inList,
-	api.Do.GetDomain.ID:              inList,
-	api.Do.GetSchema.ID:              inList,
-	api.Do.GetWebhook.ID:             inList,
-	api.Do.GetScimClient.ID:          inList,
-	api.Do.GetConnection.ID:          inList,
-	api.Do.GetConnectionRequest.ID:   inList,
-	api.Do.SaveAudit.ID:              asSheet,
-	api.Do.SaveSignIns.ID:            asSheet,
-	api.Do.SaveSyncLog.ID:            asSheet,
+	api.Do.GetTeam.ID:                coveredByList,
+	api.Do.GetDomain.ID:              coveredByList,
+	api.Do.GetSchema.ID:              coveredByList,
+	api.Do.GetWebhook.ID:             coveredByList,
+	api.Do.GetScimClient.ID:          coveredByList,
+	api.Do.GetConnection.ID:          coveredByList,
+	api.Do.GetConnectionRequest.ID:   coveredByList,
+	api.Do.SaveAudit.ID:              csvOfLog,
+	api.Do.SaveSignIns.ID:            csvOfLog,
+	api.Do.SaveSyncLog.ID:            csvOfLog,
 	api.Do.ListEvents.ID:             "tells applications of changes for some days; the logs have who made them",
 	api.Do.GetConnectionSetup.ID:     "is about a connection that is not there yet",
 	api.Do.CheckConnectionRequest.ID: "asks the identity provider; the region holds nothing of it",
 }
 
 const (
-	inList  = "the list has all of it"
-	asSheet = "has the rows of the log for a spreadsheet"
+	coveredByList = "the list has all of it"
+	csvOfLog      = "has the rows of the log for a spreadsheet"
 )
 
-// inRows are the operations that return the details that a list omits, by the id of the list.
-var inRows = map[string]api.Row{
-	api.Do.ListUsers.ID: api.Do.GetUserAccess.Row, api.Do.ListTeams.ID: api.Do.ListTeamMembers.Row,
-	api.Do.ListLosses.ID: api.Do.GetLoss.Row, api.Do.ListSyncLog.ID: api.Do.GetSyncRow.Row,
+// detailOperations are the operations that return the details that a list omits, by the id of the list.
+var detailOperations = map[string]api.Spec{
+	api.Do.ListUsers.ID: api.Do.GetUserAccess.Spec, api.Do.ListTeams.ID: api.Do.ListTeamMembers.Spec,
+	api.Do.ListLosses.ID: api.Do.GetLoss.Spec, api.Do.ListSyncLog.ID: api.Do.GetSyncRow.Spec,
 }
 
-// fileOf returns the export's file name for an operation, derived from its API path; "" if it has no file.
-func fileOf(o api.Row) string {
-	below, owned := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
-	if !owned || o.Method != http.MethodGet || strings.Contains(below, ":") || noFile[o.ID] != "" {
+// exportFileName returns the export's file name for an operation, derived from its API path; "" if it has no file.
+func exportFileName(o api.Spec) string {
+	subpath, inOrganization := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
+	if !inOrganization || o.Method != http.MethodGet || strings.Contains(subpath, ":") || skippedInExport[o.ID] != "" {
 		return ""
 	}
-	return cmp.Or(strings.ReplaceAll(strings.TrimPrefix(below, "/"), "/", "-"), "organization") + ".json"
+	return cmp.Or(strings.ReplaceAll(strings.TrimPrefix(subpath, "/"), "/", "-"), "organization") + ".json"
 }
 
 func newOrgExportCommand(t *target) *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
-		Use: "export SLUG|ID", Short: "Write all that the region holds of an organization to files", Args: Arguments(cobra.ExactArgs(1)),
+		Use: "export SLUG|ID", Short: "Write all that the region holds of an organization to files", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Long: "Writes all that the region holds of an organization as JSON files, for a customer who leaves: people, groups, teams, settings\n" +
 			"and logs, but no secrets. index.json says what each file has. The directory must be new or empty, and stays so if the\n" +
 			"export breaks off.",
@@ -81,39 +81,39 @@ func newOrgExportCommand(t *target) *cobra.Command {
 		if dir == "" {
 			return Usagef("say where to: --out DIR")
 		}
-		e := export{notes: cmd.ErrOrStderr(), told: time.Now(), index: exportIndex{Organization: args[0]}}
-		err := writeFolder(dir, func(to *folder) error {
+		e := exporter{progress: cmd.ErrOrStderr(), lastProgress: time.Now(), index: exportIndex{Organization: args[0]}}
+		err := writeOutputDir(dir, func(out *outputDir) error {
 			c, path, err := t.organization(cmd, args[0])
 			if err != nil {
 				return err
 			}
-			c.forMany()
-			e.client, e.path, e.to = c, path, to
+			c.enableBulkMode()
+			e.client, e.path, e.dir = c, path, out
 			return e.run(cmd.Context())
 		})
 		if err != nil {
 			return err
 		}
-		return t.print(cmd.OutOrStdout(), e.index, table{none: e.index.summary(dir)})
+		return t.print(cmd.OutOrStdout(), e.index, table{emptyText: e.index.summary(dir)})
 	}
 	return cmd
 }
 
-// export writes an organization to files.
-type export struct {
+// exporter writes an organization to files.
+type exporter struct {
 	*client
-	path  string // of the organization
-	to    *folder
-	index exportIndex
-	notes io.Writer
-	told  time.Time // when the last note was written
+	path         string // of the organization
+	dir          *outputDir
+	index        exportIndex
+	progress     io.Writer
+	lastProgress time.Time // when the last note was written
 
-	places
+	memberships
 }
 
 // exportIndex says what an export has.
 type exportIndex struct {
-	origin
+	exportOrigin
 	Organization string         `json:"organization"`
 	Files        []exportedFile `json:"files"`
 }
@@ -135,19 +135,19 @@ func (i *exportIndex) summary(dir string) string {
 	return fmt.Sprintf("%s is in %s: %s", i.Organization, dir, strings.Join(counts, ", "))
 }
 
-// origin is the region that data comes from, and the time.
-type origin struct {
+// exportOrigin is the region that data comes from, and the time.
+type exportOrigin struct {
 	Region string    `json:"region"`
 	URL    string    `json:"region_url"`
 	Time   time.Time `json:"exported_at"`
 }
 
-// origin asks the region for its name and address.
-func (c *client) origin(ctx context.Context) (origin, error) {
+// fetchOrigin asks the region for its name and address.
+func (c *client) fetchOrigin(ctx context.Context) (exportOrigin, error) {
 	var document struct {
 		Servers []struct{ URL, Description string }
 	}
-	o := origin{Time: time.Now().UTC().Truncate(time.Second)}
+	o := exportOrigin{Time: time.Now().UTC().Truncate(time.Second)}
 	err := c.call(ctx, http.MethodGet, api.Do.Meta.GetOpenAPI.Path, nil, &document)
 	for _, server := range document.Servers {
 		o.Region, o.URL = server.Description, server.URL
@@ -155,73 +155,73 @@ func (c *client) origin(ctx context.Context) (origin, error) {
 	return o, err
 }
 
-func (e *export) run(ctx context.Context) (err error) {
-	if e.index.origin, err = e.origin(ctx); err != nil {
+func (e *exporter) run(ctx context.Context) (err error) {
+	if e.index.exportOrigin, err = e.fetchOrigin(ctx); err != nil {
 		return err
 	}
-	if e.places, err = e.placesIn(ctx, e.path); err != nil {
+	if e.memberships, err = e.fetchMemberships(ctx, e.path); err != nil {
 		return err
 	}
-	for _, o := range api.Rows() {
-		file := exportedFile{Name: fileOf(o)}
+	for _, o := range api.Specs() {
+		file := exportedFile{Name: exportFileName(o)}
 		if file.Name == "" {
 			continue
 		}
 		_, file.Contents, _ = strings.Cut(strings.Replace(o.Summary, "an organization", "the organization", 1), " ") // without the verb
-		if path := pathOf(e.path, o, ""); strings.HasPrefix(o.ID, "list") {
-			err = e.list(ctx, file, o, pages[object](ctx, e.client, path, listIn(o.Out), nil))
+		if path := operationPath(e.path, o, ""); strings.HasPrefix(o.ID, "list") {
+			err = e.writeList(ctx, file, o, listPages[orderedObject](ctx, e.client, path, listFieldName(o.Out), nil))
 		} else {
-			err = e.one(ctx, file, path)
+			err = e.writeResource(ctx, file, path)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", file.Name, err)
 		}
 	}
 	for _, kind := range []string{"Users", "Groups"} {
-		what := strings.ToLower(kind)
-		file := exportedFile{Name: "scim-" + what + ".json", Contents: what + " as the identity provider sent them, with all attributes but memberships (RFC 7643)"}
-		if err := e.list(ctx, file, api.Row{}, provisioned(ctx, e.client, e.path, kind)); err != nil {
+		name := strings.ToLower(kind)
+		file := exportedFile{Name: "scim-" + name + ".json", Contents: name + " as the identity provider sent them, with all attributes but memberships (RFC 7643)"}
+		if err := e.writeList(ctx, file, api.Spec{}, scimPages(ctx, e.client, e.path, kind)); err != nil {
 			return fmt.Errorf("%s: %w", file.Name, err)
 		}
 	}
-	return e.write("index.json", e.index)
+	return e.writeJSON("index.json", e.index)
 }
 
-// pathOf returns an operation's path for an organization and a resource in it.
-func pathOf(organization string, o api.Row, id string) string {
-	_, path, _ := strings.Cut(o.Address(strings.TrimPrefix(organization, api.OrganizationsPath+"/"), url.PathEscape(id)), " ")
+// operationPath returns an operation's path for an organization and a resource in it.
+func operationPath(organization string, o api.Spec, id string) string {
+	_, path, _ := strings.Cut(o.Endpoint(strings.TrimPrefix(organization, api.OrganizationsPath+"/"), url.PathEscape(id)), " ")
 	return path
 }
 
-// one writes a response that is not a list.
-func (e *export) one(ctx context.Context, file exportedFile, path string) error {
-	var answer json.RawMessage
-	if err := e.call(ctx, http.MethodGet, path, nil, &answer); err != nil {
+// writeResource writes a response that is not a list.
+func (e *exporter) writeResource(ctx context.Context, file exportedFile, path string) error {
+	var resp json.RawMessage
+	if err := e.call(ctx, http.MethodGet, path, nil, &resp); err != nil {
 		return err
 	}
 	e.index.Files = append(e.index.Files, file)
-	return e.write(file.Name, answer)
+	return e.writeJSON(file.Name, resp)
 }
 
-func (e *export) write(name string, value any) error {
-	to, err := e.to.create(name)
+func (e *exporter) writeJSON(name string, value any) error {
+	w, err := e.dir.create(name)
 	if err != nil {
 		return err
 	}
-	return printJSON(to, value)
+	return printJSON(w, value)
 }
 
-// list writes the rows of a list as they arrive, each with the details that the list omits.
-func (e *export) list(ctx context.Context, file exportedFile, o api.Row, all iter.Seq2[[]object, error]) error {
-	to, err := e.to.create(file.Name)
+// writeList writes the rows of a list as they arrive, each with the details that the list omits.
+func (e *exporter) writeList(ctx context.Context, file exportedFile, o api.Spec, all iter.Seq2[[]orderedObject, error]) error {
+	out, err := e.dir.create(file.Name)
 	if err != nil {
 		return err
 	}
-	w, rows, before, end := bufio.NewWriter(to), 0, "[", "[]\n"
+	w, rows, separator, end := bufio.NewWriter(out), 0, "[", "[]\n"
 	for page, err := range all {
 		if err == nil {
-			err = each(ctx, len(page), func(ctx context.Context, i int) (err error) {
-				page[i], err = e.whole(ctx, o, page[i])
+			err = runConcurrently(ctx, len(page), func(ctx context.Context, i int) (err error) {
+				page[i], err = e.addDetails(ctx, o, page[i])
 				return err
 			})
 		}
@@ -229,15 +229,15 @@ func (e *export) list(ctx context.Context, file exportedFile, o api.Row, all ite
 			return err
 		}
 		for _, row := range page {
-			_, _ = w.WriteString(before + "\n  ")
-			if err := e.row(ctx, w, o, row); err != nil {
+			_, _ = w.WriteString(separator + "\n  ")
+			if err := e.writeRow(ctx, w, o, row); err != nil {
 				return err
 			}
-			before, end = ",", "\n]\n"
+			separator, end = ",", "\n]\n"
 		}
-		if rows += len(page); time.Since(e.told) > 10*time.Second {
-			e.told = time.Now()
-			fmt.Fprintf(e.notes, "%s: %d so far\n", file.Name, rows)
+		if rows += len(page); time.Since(e.lastProgress) > 10*time.Second {
+			e.lastProgress = time.Now()
+			fmt.Fprintf(e.progress, "%s: %d so far\n", file.Name, rows)
 		}
 	}
 	_, _ = w.WriteString(end)
@@ -246,101 +246,101 @@ func (e *export) list(ctx context.Context, file exportedFile, o api.Row, all ite
 	return w.Flush()
 }
 
-// whole adds the details that the list omits to a row.
-func (e *export) whole(ctx context.Context, list api.Row, row object) (object, error) {
-	id := row.text("id")
-	_, more := inRows[list.ID]
+// addDetails adds the details that the list omits to a row.
+func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObject) (orderedObject, error) {
+	id := row.getString("id")
+	_, needsDetails := detailOperations[list.ID]
 	switch list.ID {
 	case api.Do.ListGroups.ID:
-		more = true
+		needsDetails = true
 	case api.Do.ListUsers.ID:
 		var err error
-		if row, err = row.with(e.users[id]); err != nil {
+		if row, err = row.merge(e.users[id]); err != nil {
 			return nil, err
 		}
-		role := row.text("role")
-		more = role != "" && role != "member" || row.text("roles") != "" // the default role needs no explanation
+		role := row.getString("role")
+		needsDetails = role != "" && role != "member" || row.getString("roles") != "" // the default role needs no explanation
 	}
-	if !more {
+	if !needsDetails {
 		return row, nil
 	}
-	rest, err := e.rest(ctx, list, id, "")
+	details, err := e.fetchDetails(ctx, list, id, "")
 	if err != nil {
 		return nil, err
 	}
-	return row.with(rest)
+	return row.merge(details)
 }
 
-// rest returns the details of a row, or nothing if it was deleted meanwhile. They end with a list that may have more pages.
-func (e *export) rest(ctx context.Context, list api.Row, id, page string) (rest object, err error) {
+// fetchDetails returns the details of a row, or nothing if it was deleted meanwhile. They end with a list that may have more pages.
+func (e *exporter) fetchDetails(ctx context.Context, list api.Spec, id, page string) (rest orderedObject, err error) {
 	if list.ID == api.Do.ListGroups.ID {
-		return rest.with(e.membersOf(id, page))
+		return rest.merge(e.membersPage(id, page))
 	}
 	query := url.Values{"page_size": {"200"}, "page_token": {page}}
-	err = e.call(ctx, http.MethodGet, pathOf(e.path, inRows[list.ID], id)+"?"+query.Encode(), nil, &rest)
-	return rest, there(err)
+	err = e.call(ctx, http.MethodGet, operationPath(e.path, detailOperations[list.ID], id)+"?"+query.Encode(), nil, &rest)
+	return rest, ignoreNotFound(err)
 }
 
-// row writes a row, with all pages of the list at its end.
-func (e *export) row(ctx context.Context, w *bufio.Writer, list api.Row, row object) error {
+// writeRow writes a row, with all pages of the list at its end.
+func (e *exporter) writeRow(ctx context.Context, w *bufio.Writer, list api.Spec, row orderedObject) error {
 	const token, end = "next_page_token", "\n    ]\n  }"
-	next := row.text(token)
+	next := row.getString(token)
 	row = row.without(token)
-	text, err := legible(row, "  ")
+	data, err := marshalReadable(row, "  ")
 	if err != nil || next == "" {
-		_, _ = w.Write(text)
+		_, _ = w.Write(data)
 		return err
 	}
-	_, _ = w.Write(bytes.TrimSuffix(text, []byte(end)))
+	_, _ = w.Write(bytes.TrimSuffix(data, []byte(end)))
 	for next != "" {
-		rest, err := e.rest(ctx, list, row.text("id"), next)
+		details, err := e.fetchDetails(ctx, list, row.getString("id"), next)
 		if err != nil {
 			return err
 		}
 		var page []json.RawMessage
-		if err := json.Unmarshal([]byte(cmp.Or(rest.text(row[len(row)-1].name), "[]")), &page); err != nil {
+		if err := json.Unmarshal([]byte(cmp.Or(details.getString(row[len(row)-1].name), "[]")), &page); err != nil {
 			return err
 		}
-		for _, one := range page {
-			text, err := legible(one, "      ")
+		for _, item := range page {
+			data, err := marshalReadable(item, "      ")
 			if err != nil {
 				return err
 			}
 			_, _ = w.WriteString(",\n      ")
-			_, _ = w.Write(text)
+			_, _ = w.Write(data)
 		}
-		next = rest.text(token)
+		next = details.getString(token)
 	}
 	_, err = w.WriteString(end)
 	return err
 }
 
-// scim runs a SCIM read as a dry run, which returns the response that the identity provider would get, and needs no SCIM token.
-func (c *client) scim(ctx context.Context, organization, path string, out any) error {
-	var answer api.ScimRehearsal
-	trial := api.ScimTrial{Method: http.MethodGet, Path: path}
-	if err := c.call(ctx, http.MethodPost, pathOf(organization, api.Do.DryRunScim.Row, ""), trial, &answer); err != nil {
+// getSCIM runs a SCIM read as a dry run, which returns the response that the identity provider would get, and needs no SCIM token.
+func (c *client) getSCIM(ctx context.Context, organization, path string, out any) error {
+	var resp api.ScimRehearsal
+	req := api.ScimTrial{Method: http.MethodGet, Path: path}
+	if err := c.call(ctx, http.MethodPost, operationPath(organization, api.Do.DryRunScim.Spec, ""), req, &resp); err != nil {
 		return err
 	}
-	if answer.Status != http.StatusOK {
-		refused := &apiError{Title: http.StatusText(answer.Status)}
-		_ = json.Unmarshal(answer.Body, refused) // its detail; the status is a text there
-		refused.Status = answer.Status
-		return refused
+	if resp.Status != http.StatusOK {
+		apiErr := &apiError{Title: http.StatusText(resp.Status)}
+		_ = json.Unmarshal(resp.Body, apiErr) // its detail; the status is a text there
+		apiErr.Status = resp.Status
+		return apiErr
 	}
-	return json.Unmarshal(answer.Body, out)
+	return json.Unmarshal(resp.Body, out)
 }
 
-// provisioned yields an organization's users or groups page by page, in SCIM format.
-func provisioned(ctx context.Context, c *client, organization, kind string) iter.Seq2[[]object, error] {
-	return func(yield func([]object, error) bool) {
+// scimPages yields an organization's users or groups page by page, in SCIM format.
+func scimPages(ctx context.Context, c *client, organization, kind string) iter.Seq2[[]orderedObject, error] {
+	return func(yield func([]orderedObject, error) bool) {
 		query := url.Values{"count": {"200"}, "cursor": {""}, "excludedAttributes": {"groups,members"}} // other files have them
 		for more := true; more; more = query.Get("cursor") != "" {
 			var page struct {
-				Resources  []object
+				Resources  []orderedObject
 				NextCursor string
 			}
-			err := c.scim(ctx, organization, "/"+kind+"?"+query.Encode(), &page)
+			err := c.getSCIM(ctx, organization, "/"+kind+"?"+query.Encode(), &page)
 			if !yield(page.Resources, err) || err != nil {
 				return
 			}

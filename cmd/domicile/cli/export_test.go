@@ -22,19 +22,19 @@ import (
 	"domicile/internal/api"
 )
 
-// newCustomer is a shell with an organization that has something of everything, and more people than a page has. It returns its secrets, too.
-func newCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secrets []string) {
+// newShellWithCustomer is a shell with an organization that has something of everything, and more people than a page has. It returns its secrets, too.
+func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secrets []string) {
 	s = newShell(t, changes...)
 	s.run("org", "create", "acme", "--name", `Müller/"Söhne" <GmbH> & Co`, "--domain", "acme.example", "--root-email", "root@acme.example")
-	scim := s.scim("acme")
+	scim := s.scimRequester("acme")
 	var bulk, members []string
 	for i := range 205 {
 		bulk = append(bulk, fmt.Sprintf(`{"method":"POST","path":"/Users","bulkId":"%d","data":{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],`+
 			`"userName":"p%d@acme.example","displayName":"Zoë \"%d\" <O'Neil/Lee>","title":"Köchin","emails":[{"value":"p%d@acme.example"}]}}`, i, i, i, i))
 	}
-	made := scim(http.MethodPost, "/Bulk", `{"schemas":["urn:ietf:params:scim:api:messages:2.0:BulkRequest"],"Operations":[`+strings.Join(bulk, ",")+`]}`)
-	for _, one := range made["Operations"].([]any) {
-		location := one.(map[string]any)["location"].(string)
+	resp := scim(http.MethodPost, "/Bulk", `{"schemas":["urn:ietf:params:scim:api:messages:2.0:BulkRequest"],"Operations":[`+strings.Join(bulk, ",")+`]}`)
+	for _, op := range resp["Operations"].([]any) {
+		location := op.(map[string]any)["location"].(string)
 		members = append(members, `{"value":"`+location[strings.LastIndex(location, "/")+1:]+`"}`)
 	}
 	group := func(name string, members ...string) string {
@@ -50,32 +50,32 @@ func newCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secr
 	s.run("user", "delete", "acme", "gone@acme.example")
 
 	var token api.CreatedScimToken
-	s.json(&token, "token", "create", "acme")
+	s.runJSON(&token, "token", "create", "acme")
 	var key api.CreatedKey
-	s.json(&key, "key", "create", "--of", "acme", "--name", "HR", "--right", "people:read")
+	s.runJSON(&key, "key", "create", "--of", "acme", "--name", "HR", "--right", "people:read")
 	var hook api.CreatedWebhook
-	s.json(&hook, "webhook", "create", "--of", "acme", "--name", "Product", "--to", "https://127.0.0.1:1/events")
+	s.runJSON(&hook, "webhook", "create", "--of", "acme", "--name", "Product", "--to", "https://127.0.0.1:1/events")
 	s.run("connection", "set", "acme", "--issuer", admintest.NewIssuer(t).URL, "--client-id", "domicile", "--client-secret-file", writeFile(t, "secret", "hush hush"))
 	return s, []string{string(token.Token), string(key.Secret), string(hook.Secret), "hush hush"}
 }
 
-// in is a command line for another address of the region.
-func (s *shell) in(ctx context.Context, address string, args ...string) error {
+// runAt is a command line for another address of the region.
+func (s *shell) runAt(ctx context.Context, address string, args ...string) error {
 	root := New("test")
 	root.SetOut(s.t.Output())
 	root.SetErr(s.t.Output())
-	return Execute(ctx, root, append(args, "--url", address, "--token-file", s.file))
+	return Execute(ctx, root, append(args, "--url", address, "--token-file", s.tokenFile))
 }
 
-// behind serves the region at another address. Requests that meet answers do not reach the region.
-func (s *shell) behind(meet func(http.ResponseWriter, *http.Request) (answered bool)) string {
+// startProxy serves the region at another address. Requests that meet answers do not reach the region.
+func (s *shell) startProxy(intercept func(http.ResponseWriter, *http.Request) (handled bool)) string {
 	region, err := url.Parse(s.url)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	proxy := httputil.NewSingleHostReverseProxy(region)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !meet(w, r) {
+		if !intercept(w, r) {
 			proxy.ServeHTTP(w, r)
 		}
 	}))
@@ -97,7 +97,7 @@ func readJSON[T any](t *testing.T, path string) (v T) {
 }
 
 func TestOrgExport(t *testing.T) {
-	s, secrets := newCustomer(t)
+	s, secrets := newShellWithCustomer(t)
 	dir := filepath.Join(t.TempDir(), "Müller & Söhne")
 	out := s.run("org", "export", "acme", "--out", dir)
 	if !strings.HasPrefix(out, "acme is in "+dir+": ") || !strings.Contains(out, ", users 206, ") || strings.Count(out, "\n") != 1 {
@@ -115,21 +115,21 @@ func TestOrgExport(t *testing.T) {
 		if !slices.Contains([]string{"p0@acme.example", "p1@acme.example", "ivy@acme.example"}, user.UserName) {
 			continue
 		}
-		var one api.UserWithGroups
+		var single api.UserWithGroups
 		var access api.UserAccess
-		s.json(&one, "user", "get", "acme", user.ID)
-		s.json(&access, "explain", "acme", user.ID)
-		if !reflect.DeepEqual(one.Groups, user.Groups) || one.Phone != user.Phone || user.UserAccess.Role != access.Role {
-			t.Errorf("%+v is in an export as %+v", one, user)
+		s.runJSON(&single, "user", "get", "acme", user.ID)
+		s.runJSON(&access, "explain", "acme", user.ID)
+		if !reflect.DeepEqual(single.Groups, user.Groups) || single.Phone != user.Phone || user.UserAccess.Role != access.Role {
+			t.Errorf("%+v is in an export as %+v", single, user)
 		}
-		special := len(access.Roles) > 0
-		if special && !reflect.DeepEqual(access, user.UserAccess) || len(access.Teams) != len(user.Teams) || special != (user.UserName == "p1@acme.example") {
+		hasRoles := len(access.Roles) > 0
+		if hasRoles && !reflect.DeepEqual(access, user.UserAccess) || len(access.Teams) != len(user.Teams) || hasRoles != (user.UserName == "p1@acme.example") {
 			t.Errorf("%s has %+v, and in an export %+v", user.UserName, access, user.UserAccess)
 		}
 	}
 	groups := readJSON[[]struct {
 		Name    string `json:"display_name"`
-		Members []who
+		Members []memberRef
 	}](t, filepath.Join(dir, "groups.json"))
 	if len(groups) != 2 || len(groups[0].Members) != 205 || len(groups[1].Members) != 2 || groups[1].Members[1].DisplayName != "Küche/Bar" && groups[1].Members[0].DisplayName != "Küche/Bar" {
 		t.Errorf("groups %+v", groups)
@@ -151,7 +151,7 @@ func TestOrgExport(t *testing.T) {
 
 	index := readJSON[exportIndex](t, filepath.Join(dir, "index.json"))
 	if index.Region != "United States" || index.URL != "https://us.example.com" || time.Since(index.Time) > time.Minute {
-		t.Errorf("it is of %+v", index.origin)
+		t.Errorf("it is of %+v", index.exportOrigin)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil || len(entries) != len(index.Files)+1 {
@@ -165,7 +165,7 @@ func TestOrgExport(t *testing.T) {
 		if file.Rows != nil && len(readJSON[[]any](t, filepath.Join(dir, file.Name))) != *file.Rows {
 			t.Errorf("%s has not %d rows", file.Name, *file.Rows)
 		}
-		if again, err := legible(json.RawMessage(text), ""); err != nil || string(again)+"\n" != string(text) {
+		if formatted, err := marshalReadable(json.RawMessage(text), ""); err != nil || string(formatted)+"\n" != string(text) {
 			t.Errorf("%s is not indented as JSON is, %v:\n%.300s", file.Name, err, text)
 		}
 		for _, secret := range secrets {
@@ -189,43 +189,43 @@ func TestOrgExport(t *testing.T) {
 func TestOrgExport_byOwner(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization
-	s.json(&org, "org", "create", "acme")
+	s.runJSON(&org, "org", "create", "acme")
 	var key api.CreatedKey
-	s.json(&key, "key", "create", "--of", "acme", "--name", "Export", "--right", "organizations:read, sign-in:read, domains:read, directory-sync:read, people:read, teams:read, events:read, logs:read, keys:read")
-	s.file = writeFile(t, "key", string(key.Secret))
+	s.runJSON(&key, "key", "create", "--of", "acme", "--name", "Export", "--right", "organizations:read, sign-in:read, domains:read, directory-sync:read, people:read, teams:read, events:read, logs:read, keys:read")
+	s.tokenFile = writeFile(t, "key", string(key.Secret))
 	s.run("org", "export", org.ID, "--out", filepath.Join(t.TempDir(), "acme"))
 }
 
 // Whatever shows something of an organization is in an export, or there is a reason. Nothing of it can hold a secret.
-func TestOrgExport_everyOperation(t *testing.T) {
-	within, rows := make(map[string]bool), make(map[reflect.Type]bool)
-	for _, one := range inRows {
-		within[one.ID] = true
+func TestOrgExport_coversEveryReadOperation(t *testing.T) {
+	embedded, rows := make(map[string]bool), make(map[reflect.Type]bool)
+	for _, op := range detailOperations {
+		embedded[op.ID] = true
 	}
-	for _, o := range api.Rows() {
+	for _, o := range api.Specs() {
 		if strings.HasPrefix(o.ID, "list") {
-			list := slices.IndexFunc(api.FieldsOf(o.Out, nil), func(f api.Field) bool { return f.Path == listIn(o.Out) })
+			list := slices.IndexFunc(api.FieldsOf(o.Out, nil), func(f api.Field) bool { return f.Path == listFieldName(o.Out) })
 			rows[api.FieldsOf(o.Out, nil)[list].Type.Elem()] = true
 		}
 	}
-	reasons := maps.Clone(noFile)
-	for _, o := range api.Rows() {
+	reasons := maps.Clone(skippedInExport)
+	for _, o := range api.Specs() {
 		if o.Method != http.MethodGet || !strings.HasPrefix(o.Path, api.OrganizationsPath+"/:id") {
 			continue
 		}
-		file, reason := fileOf(o), reasons[o.ID]
+		file, reason := exportFileName(o), reasons[o.ID]
 		delete(reasons, o.ID)
-		if file == "" && !within[o.ID] && reason == "" {
+		if file == "" && !embedded[o.ID] && reason == "" {
 			t.Errorf("%s is in no export: say in inRows which list it completes, or in noFile why not", o.ID)
 		}
-		if within[o.ID] && reason != "" || reason == inList && !rows[o.Out] {
+		if embedded[o.ID] && reason != "" || reason == coveredByList && !rows[o.Out] {
 			t.Errorf("%s is no operation of which %q is true", o.ID, reason)
 		}
 		paged := slices.ContainsFunc(api.FieldsOf(o.In, nil), func(f api.Field) bool { return f.Path == "page_token" })
 		if file != "" && paged && !strings.HasPrefix(o.ID, "list") {
 			t.Errorf("%s has pages, of which an export would have the first", o.ID)
 		}
-		if reason == "" && holdsSecret(o.Out) {
+		if reason == "" && containsSecretType(o.Out) {
 			t.Errorf("%s may answer with a secret", o.ID)
 		}
 	}
@@ -234,22 +234,22 @@ func TestOrgExport_everyOperation(t *testing.T) {
 	}
 }
 
-func holdsSecret(t reflect.Type) bool {
+func containsSecretType(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice:
-		return holdsSecret(t.Elem())
+		return containsSecretType(t.Elem())
 	case reflect.Struct:
-		return slices.ContainsFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool { return f.Type != t && holdsSecret(f.Type) })
+		return slices.ContainsFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool { return f.Type != t && containsSecretType(f.Type) })
 	}
 	return t == reflect.TypeFor[api.Secret]()
 }
 
 // An existing file is refused before the region is asked, and stays as it is.
-func TestExport_refusesWhatIsThere(t *testing.T) {
+func TestExport_rejectsExistingOutput(t *testing.T) {
 	s := newShell(t)
 	file := writeFile(t, "file.json", "mine")
 	dir := filepath.Dir(file)
-	for complaint, args := range map[string][]string{
+	for wantErr, args := range map[string][]string{
 		dir + " is there already, and is no empty directory":  {"org", "export", "acme", "--out", dir},
 		file + " is there already, and is no empty directory": {"org", "export", "acme", "--out", file},
 		"no such file": {"org", "export", "acme", "--out", filepath.Join(dir, "a", "b")},
@@ -258,8 +258,8 @@ func TestExport_refusesWhatIsThere(t *testing.T) {
 		dir + " is there already: choose another name":  {"user", "export", "acme", "ann", "--out", dir},
 		"--out FILE": {"user", "export", "acme", "ann"},
 	} {
-		asked := s.behind(func(_ http.ResponseWriter, r *http.Request) bool { t.Errorf("%s was asked for", r.URL); return false })
-		if err := s.in(t.Context(), asked, args...); err == nil || !strings.Contains(err.Error(), complaint) {
+		address := s.startProxy(func(_ http.ResponseWriter, r *http.Request) bool { t.Errorf("%s was asked for", r.URL); return false })
+		if err := s.runAt(t.Context(), address, args...); err == nil || !strings.Contains(err.Error(), wantErr) {
 			t.Errorf("%s: %v", args, err)
 		}
 	}
@@ -272,45 +272,45 @@ func TestExport_refusesWhatIsThere(t *testing.T) {
 func TestOrgExport_interrupted(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	there, made := t.TempDir(), filepath.Join(t.TempDir(), "acme")
-	for name, meet := range map[string]func(context.CancelFunc, http.ResponseWriter){
+	existing, created := t.TempDir(), filepath.Join(t.TempDir(), "acme")
+	for name, interrupt := range map[string]func(context.CancelFunc, http.ResponseWriter){
 		"interrupt": func(stop context.CancelFunc, _ http.ResponseWriter) { stop() },
 		"fault":     func(_ context.CancelFunc, w http.ResponseWriter) { w.WriteHeader(http.StatusBadGateway) },
 	} {
-		for _, dir := range []string{there, made} {
+		for _, dir := range []string{existing, created} {
 			ctx, stop := context.WithCancel(t.Context())
-			address := s.behind(func(w http.ResponseWriter, r *http.Request) bool {
-				late := strings.HasSuffix(r.URL.Path, "/connections")
-				if late {
-					meet(stop, w)
+			address := s.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
+				matches := strings.HasSuffix(r.URL.Path, "/connections")
+				if matches {
+					interrupt(stop, w)
 				}
-				return late
+				return matches
 			})
-			if err := s.in(ctx, address, "org", "export", "acme", "--out", dir); err == nil || !strings.Contains(err.Error(), "connections.json: ") {
+			if err := s.runAt(ctx, address, "org", "export", "acme", "--out", dir); err == nil || !strings.Contains(err.Error(), "connections.json: ") {
 				t.Errorf("%s: %v", name, err)
 			}
 			stop()
 		}
 	}
-	if left, err := os.ReadDir(there); err != nil || len(left) > 0 {
+	if left, err := os.ReadDir(existing); err != nil || len(left) > 0 {
 		t.Errorf("%v was left behind, %v", left, err)
 	}
-	if _, err := os.Stat(made); !os.IsNotExist(err) {
+	if _, err := os.Stat(created); !os.IsNotExist(err) {
 		t.Errorf("a directory was left behind, %v", err)
 	}
 
 	busy := map[string]bool{"/events/snapshot": true, "/connections": true}
-	address := s.behind(func(w http.ResponseWriter, r *http.Request) bool {
+	address := s.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
 		_, below, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, api.OrganizationsPath+"/"), "/")
-		now := busy["/"+below]
-		if delete(busy, "/"+below); now {
+		isBusy := busy["/"+below]
+		if delete(busy, "/"+below); isBusy {
 			w.Header().Set("Retry-After", "1")
 			w.WriteHeader(http.StatusServiceUnavailable)
 			_, _ = w.Write([]byte(`{"status":503,"title":"Temporarily unavailable"}`))
 		}
-		return now
+		return isBusy
 	})
-	if err := s.in(t.Context(), address, "org", "export", "acme", "--out", there); err != nil || len(busy) > 0 {
+	if err := s.runAt(t.Context(), address, "org", "export", "acme", "--out", existing); err != nil || len(busy) > 0 {
 		t.Errorf("a busy region: %v, not asked for %v", err, busy)
 	}
 }

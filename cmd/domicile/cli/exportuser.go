@@ -20,7 +20,7 @@ import (
 func newUserExportCommand(t *target) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "export ORGANIZATION " + calledSo, Short: "Write all that the region holds about a person to a file", Args: Arguments(cobra.ExactArgs(2)),
+		Use: "export ORGANIZATION " + userPlaceholder, Short: "Write all that the region holds about a person to a file", Args: ValidateArgs(cobra.ExactArgs(2)),
 		Long: "Writes all that the region holds about a person, also a deleted one, as JSON: for a request for access to personal data, or to\n" +
 			"take it elsewhere. Entries of the logs can name other people, too.",
 		Example: "domicile user export acme ann@acme.example --out ann.json",
@@ -30,35 +30,35 @@ func newUserExportCommand(t *target) *cobra.Command {
 		if file == "" {
 			return Usagef("say where to: --out FILE")
 		}
-		if info, err := os.Stat(file); err == nil && (info.Mode().IsRegular() || info.IsDir()) && !isStream(file, cmd.OutOrStdout()) {
+		if info, err := os.Stat(file); err == nil && (info.Mode().IsRegular() || info.IsDir()) && !isSameFile(file, cmd.OutOrStdout()) {
 			return fmt.Errorf("%s is there already: choose another name", file)
 		}
 		c, path, err := t.organization(cmd, args[0])
 		if err != nil {
 			return err
 		}
-		id, err := c.user(cmd.Context(), path, args[1], presentOrDeleted)
+		id, err := c.resolveUser(cmd.Context(), path, args[1], currentOrDeletedUsers)
 		if err != nil {
 			return err
 		}
-		c.forMany()
-		held, err := c.heldAbout(cmd.Context(), path, id)
+		c.enableBulkMode()
+		data, err := c.fetchPersonalData(cmd.Context(), path, id)
 		if err != nil {
 			return err
 		}
-		notes, err := writeOut(cmd, file, func(w io.Writer) error { return printJSON(w, held) })
+		messages, err := writeOutput(cmd, file, func(w io.Writer) error { return printJSON(w, data) })
 		if err != nil {
 			return err
 		}
-		return t.Done(notes, "All about %s is in %s: groups %d, sessions %d, sign-ins %d, losses %d, audit %d, sync-log %d", args[1], file,
-			len(held.User.Groups), len(held.Sessions), len(held.SignIns), len(held.Losses), len(held.Audit), len(held.SyncLog))
+		return t.PrintResult(messages, "All about %s is in %s: groups %d, sessions %d, sign-ins %d, losses %d, audit %d, sync-log %d", args[1], file,
+			len(data.User.Groups), len(data.Sessions), len(data.SignIns), len(data.Losses), len(data.Audit), len(data.SyncLog))
 	}
 	return cmd
 }
 
-// heldAbout is all the data that a region holds about a person. For a deleted person, some of it is gone.
-type heldAbout struct {
-	origin
+// personalData is all the data that a region holds about a person. For a deleted person, some of it is gone.
+type personalData struct {
+	exportOrigin
 	User        api.UserWithGroups  `json:"user"`
 	SCIM        json.RawMessage     `json:"scim,omitempty"`      // the user with all attributes; none: not from an identity provider
 	Attributes  []api.UserAttribute `json:"attributes,omitzero"` // as applications can get them
@@ -67,133 +67,133 @@ type heldAbout struct {
 	Credentials []api.Credentials   `json:"credentials"`
 	Sessions    []api.PersonSession `json:"sessions,omitzero"`
 	SignIns     []api.SignInRow     `json:"sign_ins"`
-	Losses      []lossOfPerson      `json:"losses"`
+	Losses      []personalLoss      `json:"losses"`
 	Audit       []api.AuditRow      `json:"audit"`
 	SyncLog     []api.SyncRow       `json:"sync_log"`
 }
 
-type lossOfPerson struct {
+type personalLoss struct {
 	Loss string `json:"loss_id"`
 	api.LossOfUser
 }
 
-func (c *client) heldAbout(ctx context.Context, organization, id string) (*heldAbout, error) {
-	held, do := new(heldAbout), api.Do
-	at := func(o api.Row) string { return pathOf(organization, o, id) }
-	if err := c.call(ctx, http.MethodGet, at(do.GetUser.Row), nil, &held.User); err != nil {
+func (c *client) fetchPersonalData(ctx context.Context, organization, id string) (*personalData, error) {
+	data, do := new(personalData), api.Do
+	pathFor := func(o api.Spec) string { return operationPath(organization, o, id) }
+	if err := c.call(ctx, http.MethodGet, pathFor(do.GetUser.Spec), nil, &data.User); err != nil {
 		return nil, err
 	}
-	user := &held.User
-	has := func(address string) bool {
+	user := &data.User
+	hasEmail := func(address string) bool {
 		return slices.ContainsFunc(user.Emails, func(own string) bool { return strings.EqualFold(own, address) })
 	}
-	for _, ask := range []func() error{
-		func() (err error) { held.origin, err = c.origin(ctx); return err },
-		func() error { return c.scim(ctx, organization, "/Users/"+url.PathEscape(id), &held.SCIM) },
-		func() error { return c.call(ctx, http.MethodGet, at(do.GetUserAccess.Row), nil, &held.Access) },
+	for _, fetch := range []func() error{
+		func() (err error) { data.exportOrigin, err = c.fetchOrigin(ctx); return err },
+		func() error { return c.getSCIM(ctx, organization, "/Users/"+url.PathEscape(id), &data.SCIM) },
+		func() error { return c.call(ctx, http.MethodGet, pathFor(do.GetUserAccess.Spec), nil, &data.Access) },
 		func() (err error) {
-			held.Attributes, err = every[api.UserAttribute](ctx, c, at(do.ListUserAttributes.Row), "attributes", nil, 0)
+			data.Attributes, err = listAll[api.UserAttribute](ctx, c, pathFor(do.ListUserAttributes.Spec), "attributes", nil, 0)
 			return err
 		},
 		func() (err error) {
-			held.Links, err = every[api.Link](ctx, c, at(do.ListUserLinks.Row), "links", nil, 0)
+			data.Links, err = listAll[api.Link](ctx, c, pathFor(do.ListUserLinks.Spec), "links", nil, 0)
 			return err
 		},
 		func() (err error) {
-			held.Credentials, err = every[api.Credentials](ctx, c, at(do.ListCredentials.Row), "credentials", nil, 0)
-			held.Credentials = slices.DeleteFunc(held.Credentials, func(c api.Credentials) bool { return !has(c.Email) })
+			data.Credentials, err = listAll[api.Credentials](ctx, c, pathFor(do.ListCredentials.Spec), "credentials", nil, 0)
+			data.Credentials = slices.DeleteFunc(data.Credentials, func(c api.Credentials) bool { return !hasEmail(c.Email) })
 			return err
 		},
 		func() (err error) {
-			held.Sessions, err = every[api.PersonSession](ctx, c, at(do.ListSessions.Row), "sessions", url.Values{"user": {id}}, 0)
-			held.Sessions = slices.DeleteFunc(held.Sessions, func(s api.PersonSession) bool { return s.Email != "" && !has(s.Email) })
+			data.Sessions, err = listAll[api.PersonSession](ctx, c, pathFor(do.ListSessions.Spec), "sessions", url.Values{"user": {id}}, 0)
+			data.Sessions = slices.DeleteFunc(data.Sessions, func(s api.PersonSession) bool { return s.Email != "" && !hasEmail(s.Email) })
 			return err
 		},
 		func() (err error) {
-			held.SignIns, err = rowsAbout(ctx, c, at(do.ListSignIns.Row), "sign_ins", user, func(r *api.SignInRow) (string, time.Time, bool) {
+			data.SignIns, err = fetchUserLogRows(ctx, c, pathFor(do.ListSignIns.Spec), "sign_ins", user, func(r *api.SignInRow) (string, time.Time, bool) {
 				if r.User == "" || r.Way == "break_glass" { // those act for the root user
-					return r.ID, r.At, has(r.Email)
+					return r.ID, r.At, hasEmail(r.Email)
 				}
 				return r.ID, r.At, r.User == id
 			})
 			return err
 		},
 		func() (err error) {
-			held.Audit, err = rowsAbout(ctx, c, at(do.ListAudit.Row), "audit", user, func(r *api.AuditRow) (string, time.Time, bool) {
+			data.Audit, err = fetchUserLogRows(ctx, c, pathFor(do.ListAudit.Spec), "audit", user, func(r *api.AuditRow) (string, time.Time, bool) {
 				_, actor, _ := strings.Cut(r.Actor, ":")
-				return r.ID, r.At, actor == id || r.Subject == id || has(actor) || has(r.Subject)
+				return r.ID, r.At, actor == id || r.Subject == id || hasEmail(actor) || hasEmail(r.Subject)
 			})
 			return err
 		},
 		func() (err error) {
-			held.SyncLog, err = rowsAbout(ctx, c, at(do.ListSyncLog.Row), "sync_log", user, func(r *api.SyncRow) (string, time.Time, bool) {
+			data.SyncLog, err = fetchUserLogRows(ctx, c, pathFor(do.ListSyncLog.Spec), "sync_log", user, func(r *api.SyncRow) (string, time.Time, bool) {
 				return r.ID, r.At, r.ResourceID == id || r.ResourceID == "" && strings.EqualFold(r.Name, user.UserName)
 			})
 			if err != nil {
 				return err
 			}
-			return each(ctx, len(held.SyncLog), func(ctx context.Context, i int) error { // with its document
-				row := &held.SyncLog[i]
-				return there(c.call(ctx, http.MethodGet, pathOf(organization, do.GetSyncRow.Row, row.ID), nil, row))
+			return runConcurrently(ctx, len(data.SyncLog), func(ctx context.Context, i int) error { // with its document
+				row := &data.SyncLog[i]
+				return ignoreNotFound(c.call(ctx, http.MethodGet, operationPath(organization, do.GetSyncRow.Spec, row.ID), nil, row))
 			})
 		},
-		func() (err error) { held.Losses, err = c.lossesOf(ctx, organization, id); return err },
+		func() (err error) { data.Losses, err = c.fetchUserLosses(ctx, organization, id); return err },
 	} {
-		if err := there(ask()); err != nil {
+		if err := ignoreNotFound(fetch()); err != nil {
 			return nil, err
 		}
 	}
-	return held, nil
+	return data, nil
 }
 
-// rowsAbout gets the log rows about a person, newest first: by id, and by name and address for rows without an id. The region's search also
+// fetchUserLogRows gets the log rows about a person, newest first: by id, and by name and address for rows without an id. The region's search also
 // matches similar names; those rows are left out.
-func rowsAbout[T any](
-	ctx context.Context, c *client, path, member string, user *api.UserWithGroups, about func(*T) (id string, at time.Time, theirs bool),
+func fetchUserLogRows[T any](
+	ctx context.Context, c *client, path, field string, user *api.UserWithGroups, inspect func(*T) (id string, at time.Time, matches bool),
 ) ([]T, error) {
-	all, known := []T{}, map[string]bool{}
+	all, seen := []T{}, map[string]bool{}
 	for _, name := range append([]string{user.ID, user.UserName}, user.Emails...) {
-		if name == "" || known[name] {
+		if name == "" || seen[name] {
 			continue
 		}
-		known[name] = true
-		rows, err := every[T](ctx, c, path, member, url.Values{"user": {name}}, 0)
+		seen[name] = true
+		rows, err := listAll[T](ctx, c, path, field, url.Values{"user": {name}}, 0)
 		if err != nil {
 			return nil, err
 		}
 		for _, row := range rows {
-			if id, _, theirs := about(&row); theirs && !known[id] {
-				known[id] = true
+			if id, _, matches := inspect(&row); matches && !seen[id] {
+				seen[id] = true
 				all = append(all, row)
 			}
 		}
 	}
 	slices.SortStableFunc(all, func(a, b T) int {
-		_, at, _ := about(&a)
-		_, other, _ := about(&b)
+		_, at, _ := inspect(&a)
+		_, other, _ := inspect(&b)
 		return other.Compare(at)
 	})
 	return all, nil
 }
 
-// lossesOf gets what somebody lost.
-func (c *client) lossesOf(ctx context.Context, organization, id string) ([]lossOfPerson, error) {
-	all, err := every[api.Loss](ctx, c, pathOf(organization, api.Do.ListLosses.Row, ""), "losses", nil, 0)
+// fetchUserLosses gets what somebody lost.
+func (c *client) fetchUserLosses(ctx context.Context, organization, id string) ([]personalLoss, error) {
+	all, err := listAll[api.Loss](ctx, c, operationPath(organization, api.Do.ListLosses.Spec, ""), "losses", nil, 0)
 	if err != nil {
 		return nil, err
 	}
-	found := make([]lossOfPerson, len(all))
-	err = each(ctx, len(all), func(ctx context.Context, i int) error {
-		for page, err := range pages[api.LossOfUser](ctx, c, pathOf(organization, api.Do.GetLoss.Row, all[i].ID), "users", nil) {
+	found := make([]personalLoss, len(all))
+	err = runConcurrently(ctx, len(all), func(ctx context.Context, i int) error {
+		for page, err := range listPages[api.LossOfUser](ctx, c, operationPath(organization, api.Do.GetLoss.Spec, all[i].ID), "users", nil) {
 			if err != nil {
-				return there(err)
+				return ignoreNotFound(err)
 			}
-			if at := slices.IndexFunc(page, func(u api.LossOfUser) bool { return u.ID == id }); at >= 0 {
-				found[i] = lossOfPerson{all[i].ID, page[at]}
+			if j := slices.IndexFunc(page, func(u api.LossOfUser) bool { return u.ID == id }); j >= 0 {
+				found[i] = personalLoss{all[i].ID, page[j]}
 				break
 			}
 		}
 		return nil
 	})
-	return slices.DeleteFunc(found, func(l lossOfPerson) bool { return l.Loss == "" }), err
+	return slices.DeleteFunc(found, func(l personalLoss) bool { return l.Loss == "" }), err
 }

@@ -13,27 +13,27 @@ import (
 	"domicile/internal/newfile"
 )
 
-// writeOut calls write with the file that a flag names, "-" for standard output. It returns the writer for the command's messages:
+// writeOutput calls write with the file that a flag names, "-" for standard output. It returns the writer for the command's messages:
 // standard error, if the file goes to standard output.
-func writeOut(cmd *cobra.Command, path string, write func(io.Writer) error) (notes io.Writer, err error) {
-	if path == "-" || isStream(path, cmd.OutOrStdout()) {
+func writeOutput(cmd *cobra.Command, path string, write func(io.Writer) error) (messages io.Writer, err error) {
+	if path == "-" || isSameFile(path, cmd.OutOrStdout()) {
 		return cmd.ErrOrStderr(), write(cmd.OutOrStdout())
 	}
 	return cmd.OutOrStdout(), WriteFile(cmd.Context(), path, write)
 }
 
-// isStream reports whether a path is another name of a stream, as /dev/stdout is.
-func isStream(path string, stream any) bool {
+// isSameFile reports whether a path is another name of a stream, as /dev/stdout is.
+func isSameFile(path string, stream any) bool {
 	file, ok := stream.(*os.File)
 	if !ok {
 		return false
 	}
-	named, err := os.Stat(path)
+	pathInfo, err := os.Stat(path)
 	if err != nil {
 		return false
 	}
-	open, err := file.Stat()
-	return err == nil && os.SameFile(named, open)
+	streamInfo, err := file.Stat()
+	return err == nil && os.SameFile(pathInfo, streamInfo)
 }
 
 // WriteFile calls write to fill a file that only its owner can read. It writes a temporary file and renames it, so the path always has
@@ -43,7 +43,7 @@ func WriteFile(ctx context.Context, path string, write func(io.Writer) error) er
 	info, err := os.Stat(path)
 	switch {
 	case err == nil && !info.Mode().IsRegular():
-		return writeInto(ctx, path, write)
+		return writeSpecialFile(ctx, path, write)
 	case err == nil:
 		if path, err = filepath.EvalSymlinks(path); err != nil {
 			return err
@@ -77,49 +77,49 @@ func WriteBytes(ctx context.Context, path string, content []byte) error {
 	})
 }
 
-// writeInto writes to an existing special file. Opening a pipe blocks until it has a reader; an interrupt ends that wait.
-func writeInto(ctx context.Context, path string, write func(io.Writer) error) error {
-	type opened struct {
+// writeSpecialFile writes to an existing special file. Opening a pipe blocks until it has a reader; an interrupt ends that wait.
+func writeSpecialFile(ctx context.Context, path string, write func(io.Writer) error) error {
+	type openResult struct {
 		file *os.File
 		err  error
 	}
-	ready := make(chan opened, 1)
+	ready := make(chan openResult, 1)
 	go func() {
 		file, err := os.OpenFile(path, os.O_WRONLY, 0)
-		ready <- opened{file, err}
+		ready <- openResult{file, err}
 	}()
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case to := <-ready:
-		if to.err != nil {
-			return to.err
+	case result := <-ready:
+		if result.err != nil {
+			return result.err
 		}
-		return errors.Join(write(to.file), to.file.Close())
+		return errors.Join(write(result.file), result.file.Close())
 	}
 }
 
-// folder is a new directory whose files appear together, once all of them are complete.
-type folder struct {
+// outputDir is a new directory whose files appear together, once all of them are complete.
+type outputDir struct {
 	path  string
-	files []folderFile
+	files []outputFile
 }
 
-type folderFile struct {
+type outputFile struct {
 	*newfile.File
 	path string
 }
 
-// writeFolder calls write to fill a new or empty directory. If that fails, the directory is left empty.
-func writeFolder(path string, write func(*folder) error) (err error) {
-	made := os.Mkdir(path, 0o700)
-	if made != nil && !errors.Is(made, os.ErrExist) {
-		return made
+// writeOutputDir calls write to fill a new or empty directory. If that fails, the directory is left empty.
+func writeOutputDir(path string, write func(*outputDir) error) (err error) {
+	mkdirErr := os.Mkdir(path, 0o700)
+	if mkdirErr != nil && !errors.Is(mkdirErr, os.ErrExist) {
+		return mkdirErr
 	}
-	if there, err := os.ReadDir(path); err != nil || len(there) > 0 {
+	if entries, err := os.ReadDir(path); err != nil || len(entries) > 0 {
 		return fmt.Errorf("%s is there already, and is no empty directory: choose another name", path)
 	}
-	f := &folder{path: path}
+	f := &outputDir{path: path}
 	defer func() {
 		if err == nil {
 			return
@@ -128,7 +128,7 @@ func writeFolder(path string, write func(*folder) error) (err error) {
 			file.Abort()
 			_ = os.Remove(file.path) // had its name already
 		}
-		if made == nil {
+		if mkdirErr == nil {
 			_ = os.Remove(path)
 		}
 	}()
@@ -144,17 +144,17 @@ func writeFolder(path string, write func(*folder) error) (err error) {
 }
 
 // create begins a file.
-func (f *folder) create(name string) (io.Writer, error) {
+func (f *outputDir) create(name string) (io.Writer, error) {
 	path := filepath.Join(f.path, name)
 	file, err := newfile.Create(path)
 	if err == nil {
-		f.files = append(f.files, folderFile{file, path})
+		f.files = append(f.files, outputFile{file, path})
 	}
 	return file, err
 }
 
-// openOr opens a file of any size, or returns standard input for "-".
-func openOr(path string, stdin io.Reader) (io.ReadCloser, error) {
+// openFileOrStdin opens a file of any size, or returns standard input for "-".
+func openFileOrStdin(path string, stdin io.Reader) (io.ReadCloser, error) {
 	if path == "-" {
 		return io.NopCloser(stdin), nil
 	}

@@ -14,39 +14,39 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// split runs a command line of the region and returns what it writes to standard output, a file of its own, and what to standard error.
-func (s *shell) split(args ...string) (out, notes string) {
+// runSplitOutput runs a command line of the region and returns what it writes to standard output, a file of its own, and what to standard error.
+func (s *shell) runSplitOutput(args ...string) (stdout, stderr string) {
 	s.t.Helper()
 	file, err := os.Create(filepath.Join(s.t.TempDir(), "out"))
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	defer file.Close()
-	var complaints bytes.Buffer
+	var errBuf bytes.Buffer
 	root := New("test")
 	root.SetOut(file)
-	root.SetErr(&complaints)
+	root.SetErr(&errBuf)
 	for i := range args {
 		args[i] = strings.ReplaceAll(args[i], "STDOUT", file.Name())
 	}
-	if err := Execute(s.t.Context(), root, append(args, "--url", s.url, "--token-file", s.file)); err != nil {
+	if err := Execute(s.t.Context(), root, append(args, "--url", s.url, "--token-file", s.tokenFile)); err != nil {
 		s.t.Fatal(err)
 	}
 	text, err := os.ReadFile(file.Name())
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	return string(text), complaints.String()
+	return string(text), errBuf.String()
 }
 
-// TestField_typed05_standardOutput: "-", or a name of standard output such as /dev/stdout, gets the backup alone.
-func TestField_typed05_standardOutput(t *testing.T) {
+// TestBackupCreate_writesOnlyBackupToStdout: "-", or a name of standard output such as /dev/stdout, gets the backup alone.
+func TestBackupCreate_writesOnlyBackupToStdout(t *testing.T) {
 	s := newShell(t)
 	t.Chdir(t.TempDir())
 	for _, to := range []string{"-", "STDOUT"} {
-		out, notes := s.split("backup", "create", "--out", to)
-		if !strings.Contains(out, "cluster-1") || strings.Contains(out, "verified") || !strings.Contains(notes, "verified") {
-			t.Errorf("--out %s: %.40q, and notes %q", to, out, notes)
+		out, stderr := s.runSplitOutput("backup", "create", "--out", to)
+		if !strings.Contains(out, "cluster-1") || strings.Contains(out, "verified") || !strings.Contains(stderr, "verified") {
+			t.Errorf("--out %s: %.40q, and notes %q", to, out, stderr)
 		}
 	}
 	if left, err := os.ReadDir("."); err != nil || len(left) > 0 {
@@ -54,14 +54,14 @@ func TestField_typed05_standardOutput(t *testing.T) {
 	}
 }
 
-// TestField_typed05_noOrdinaryFile: a pipe is written to, never replaced; a link stays, too.
-func TestField_typed05_noOrdinaryFile(t *testing.T) {
+// TestWriteFile_keepsPipesAndSymlinks: a pipe is written to, never replaced; a link stays, too.
+func TestWriteFile_keepsPipesAndSymlinks(t *testing.T) {
 	dir := t.TempDir()
 	pipe, link, file := filepath.Join(dir, "pipe"), filepath.Join(dir, "latest"), filepath.Join(dir, "file")
 	if err := errors.Join(unix.Mkfifo(pipe, 0o600), os.WriteFile(file, []byte("old"), 0o600), os.Symlink("file", link), os.Symlink("none", filepath.Join(dir, "nowhere"))); err != nil {
 		t.Fatal(err)
 	}
-	say := func(w io.Writer) error {
+	write := func(w io.Writer) error {
 		_, err := io.WriteString(w, "new")
 		return err
 	}
@@ -70,7 +70,7 @@ func TestField_typed05_noOrdinaryFile(t *testing.T) {
 		text, _ := os.ReadFile(pipe)
 		read <- string(text)
 	}()
-	if err := WriteFile(t.Context(), pipe, say); err != nil {
+	if err := WriteFile(t.Context(), pipe, write); err != nil {
 		t.Fatal(err)
 	}
 	if got := <-read; got != "new" {
@@ -81,13 +81,13 @@ func TestField_typed05_noOrdinaryFile(t *testing.T) {
 	}
 
 	broken := errors.New("broken")
-	if err := WriteFile(t.Context(), link, func(w io.Writer) error { return errors.Join(say(w), broken) }); !errors.Is(err, broken) {
+	if err := WriteFile(t.Context(), link, func(w io.Writer) error { return errors.Join(write(w), broken) }); !errors.Is(err, broken) {
 		t.Errorf("half a file: %v", err)
 	}
 	if text, _ := os.ReadFile(file); string(text) != "old" {
 		t.Errorf("half a file replaced an old one: %q", text)
 	}
-	if err := WriteFile(t.Context(), link, say); err != nil {
+	if err := WriteFile(t.Context(), link, write); err != nil {
 		t.Fatal(err)
 	}
 	if to, err := os.Readlink(link); err != nil || to != "file" {
@@ -96,28 +96,28 @@ func TestField_typed05_noOrdinaryFile(t *testing.T) {
 	if text, _ := os.ReadFile(file); string(text) != "new" {
 		t.Errorf("the link leads to %q", text)
 	}
-	if err := WriteFile(t.Context(), dir, say); err == nil || !strings.Contains(err.Error(), "is a directory") {
+	if err := WriteFile(t.Context(), dir, write); err == nil || !strings.Contains(err.Error(), "is a directory") {
 		t.Errorf("a directory: %v", err)
 	}
-	if err := WriteFile(t.Context(), filepath.Join(dir, "nowhere"), say); err == nil || !strings.Contains(err.Error(), "does not exist") {
+	if err := WriteFile(t.Context(), filepath.Join(dir, "nowhere"), write); err == nil || !strings.Contains(err.Error(), "does not exist") {
 		t.Errorf("a link to nothing: %v", err)
 	}
 
-	hurried, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	shortCtx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if err := WriteFile(hurried, pipe, say); !errors.Is(err, context.DeadlineExceeded) {
+	if err := WriteFile(shortCtx, pipe, write); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a pipe that nobody reads: %v", err)
 	}
 	_, _ = os.OpenFile(pipe, os.O_RDONLY|unix.O_NONBLOCK, 0) // lets the waiting one go
 }
 
-// TestField_typed05_escaped: untrusted text cannot control the terminal.
-func TestField_typed05_escaped(t *testing.T) {
+// TestOutput_escapesControlCharacters: untrusted text cannot control the terminal.
+func TestOutput_escapesControlCharacters(t *testing.T) {
 	for text, want := range map[string]string{
 		"\x1b[8mhidden": `\x1b[8mhidden`, "Ann\rRoot": `Ann\rRoot`, "a\tb\nc": `a\tb\nc`, "abc\u202etxt.exe": `abc\u202etxt.exe`,
 		"\u009b31m": `\u009b31m`, "\x9b": `\x9b`, "a\u2028b\u200b": `a\u2028b\u200b`, "Zoë \U0001F468\u200D\U0001F469 می\u200cخواهم ACME\\ann": "Zoë \U0001F468\u200D\U0001F469 می\u200cخواهم ACME\\ann",
 	} {
-		if got := visible(text); got != want {
+		if got := sanitize(text); got != want {
 			t.Errorf("%q is shown as %q, want %q", text, got, want)
 		}
 	}
@@ -127,7 +127,7 @@ func TestField_typed05_escaped(t *testing.T) {
 		want  string
 	}{
 		{func(w io.Writer) error { return new(Output).print(w, nil, table{rows: [][]string{{"name", name}}}) }, `name  \x1b[8mhid\u202eden\u009b\n`},
-		{func(w io.Writer) error { return new(Output).Done(w, "%s left.", name) }, `\x1b[8mhid\u202eden\u009b\n left.`},
+		{func(w io.Writer) error { return new(Output).PrintResult(w, "%s left.", name) }, `\x1b[8mhid\u202eden\u009b\n left.`},
 		{func(w io.Writer) error { return printJSON(w, name+"\U000E0001") }, `"\u001b[8mhid\u202eden\u009b\n\udb40\udc01"`},
 	} {
 		var out strings.Builder
@@ -135,7 +135,7 @@ func TestField_typed05_escaped(t *testing.T) {
 			t.Errorf("printed %q, %v, want %q", out.String(), err, test.want)
 		}
 	}
-	if got := Complaint(errors.New("one \x1b[1m\ntwo")); got != "one \\x1b[1m\ntwo" {
+	if got := ErrorMessage(errors.New("one \x1b[1m\ntwo")); got != "one \\x1b[1m\ntwo" {
 		t.Errorf("a complaint: %q", got)
 	}
 }

@@ -12,21 +12,21 @@ import (
 	"domicile/text"
 )
 
-// called has the names of path parameters in usage texts.
-func called(kind string) string {
+// argPlaceholder has the names of path parameters in usage texts.
+func argPlaceholder(kind string) string {
 	return cmp.Or(map[string]string{
-		"application": "CLIENT-ID", "id": "NODE", "name": "DOMAIN", "role": "ROLE", "team": "TEAM", "urn": "URN", "user": calledSo,
+		"application": "CLIENT-ID", "id": "NODE", "name": "DOMAIN", "role": "ROLE", "team": "TEAM", "urn": "URN", "user": userPlaceholder,
 	}[kind], strings.ToUpper(kind)+"-ID")
 }
 
-// find resolves the path of an operation; args are the names or ids of its path parameters. If the operation exists for both organizations and
+// resolvePath resolves the path of an operation; args are the names or ids of its path parameters. If the operation exists for both organizations and
 // the region, omitting the organization selects the region.
-func (t *target) find(cmd *cobra.Command, o api.Row, args []string) (c *client, path string, err error) {
-	below, owned := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
-	below = strings.TrimPrefix(below, api.Base)
+func (t *target) resolvePath(cmd *cobra.Command, o api.Spec, args []string) (c *client, path string, err error) {
+	subpath, inOrganization := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
+	subpath = strings.TrimPrefix(subpath, api.Base)
 	path = api.Base
 	switch {
-	case owned && len(args) > 0:
+	case inOrganization && len(args) > 0:
 		c, path, err = t.organization(cmd, args[0])
 		args = args[1:]
 	case t.owner != "":
@@ -35,13 +35,13 @@ func (t *target) find(cmd *cobra.Command, o api.Row, args []string) (c *client, 
 		c, err = t.client()
 	}
 	organization := path
-	for part := range strings.SplitSeq(strings.TrimPrefix(below, "/"), "/") {
-		kind, named := strings.CutPrefix(part, ":")
+	for part := range strings.SplitSeq(strings.TrimPrefix(subpath, "/"), "/") {
+		kind, isParam := strings.CutPrefix(part, ":")
 		switch {
 		case err != nil:
 			return nil, "", err
-		case named:
-			part, err = c.id(cmd.Context(), o, organization, path, kind, args[0])
+		case isParam:
+			part, err = c.resolveID(cmd.Context(), o, organization, path, kind, args[0])
 			part, args = url.PathEscape(part), args[1:]
 		}
 		path = strings.TrimSuffix(path+"/"+part, "/")
@@ -49,27 +49,27 @@ func (t *target) find(cmd *cobra.Command, o api.Row, args []string) (c *client, 
 	return c, path, err
 }
 
-// id resolves a name to an id by searching a list: teams and users have names.
-func (c *client) id(ctx context.Context, o api.Row, organization, list, kind, name string) (string, error) {
-	name, _ = text.Name(name)
+// resolveID resolves a name to an id by searching a list: teams and users have names.
+func (c *client) resolveID(ctx context.Context, o api.Spec, organization, listPath, kind, name string) (string, error) {
+	name, _ = text.ParseName(name)
 	switch {
-	case kind == "user" && strings.HasSuffix(list, "/deleted-users"):
-		return c.user(ctx, organization, name, deleted)
+	case kind == "user" && strings.HasSuffix(listPath, "/deleted-users"):
+		return c.resolveUser(ctx, organization, name, deletedUsers)
 	case kind == "user" && o.ID == api.Do.GetUser.ID:
-		return c.user(ctx, organization, name, presentOrDeleted)
+		return c.resolveUser(ctx, organization, name, currentOrDeletedUsers)
 	case kind == "user":
-		return c.user(ctx, organization, name, present)
+		return c.resolveUser(ctx, organization, name, currentUsers)
 	case kind == "team":
-		return findTeam(ctx, c, list, name)
+		return resolveTeam(ctx, c, listPath, name)
 	case name == "":
-		return "", Usagef("%s is empty", called(kind))
+		return "", Usagef("%s is empty", argPlaceholder(kind))
 	}
 	return name, nil
 }
 
 // send runs an operation: in is a body or a query, and the response is decoded into out, if there is one.
-func (t *target) send(cmd *cobra.Command, o api.Row, args []string, in, out any) error {
-	c, path, err := t.find(cmd, o, args)
+func (t *target) send(cmd *cobra.Command, o api.Spec, args []string, in, out any) error {
+	c, path, err := t.resolvePath(cmd, o, args)
 	if err != nil {
 		return err
 	}
@@ -79,16 +79,16 @@ func (t *target) send(cmd *cobra.Command, o api.Row, args []string, in, out any)
 	return c.call(cmd.Context(), o.Method, path, in, out)
 }
 
-// call is send for an operation whose response is returned unchanged.
-func call[In, Out any](t *target, cmd *cobra.Command, o api.Operation[In, Out], args []string, in any) (out Out, err error) {
-	err = t.send(cmd, o.Row, args, in, &out)
+// callOperation is send for an operation whose response is returned unchanged.
+func callOperation[In, Out any](t *target, cmd *cobra.Command, o api.Operation[In, Out], args []string, in any) (out Out, err error) {
+	err = t.send(cmd, o.Spec, args, in, &out)
 	return out, err
 }
 
-// do is send for a command that says what was done.
-func (t *target) do(cmd *cobra.Command, o api.Row, args []string, in any, said string, values ...any) error {
+// sendAndReport is send for a command that says what was done.
+func (t *target) sendAndReport(cmd *cobra.Command, o api.Spec, args []string, in any, format string, values ...any) error {
 	if err := t.send(cmd, o, args, in, nil); err != nil {
 		return err
 	}
-	return t.Done(cmd.OutOrStdout(), said, values...)
+	return t.PrintResult(cmd.OutOrStdout(), format, values...)
 }

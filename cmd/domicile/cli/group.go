@@ -10,21 +10,21 @@ import (
 
 func newGroupCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := noun[api.Group]{
-		target: t, none: "The identity provider has sent no groups.",
+	n := resource[api.Group]{
+		target: t, emptyText: "The identity provider has sent no groups.",
 		columns: "NAME display_name, MEMBERS members, LEADS TO, EXTERNAL ID external_id, ID id",
 		computed: map[string]func(*api.Group) string{"LEADS TO": func(g *api.Group) string {
-			var words []string
+			var grants []string
 			for _, team := range g.Teams {
-				words = append(words, "team "+team.TeamName)
+				grants = append(grants, "team "+team.TeamName)
 			}
 			for _, role := range g.Roles {
-				words = append(words, "role "+role)
+				grants = append(grants, "role "+role)
 			}
-			return orDash(strings.Join(words, ", "))
+			return orDash(strings.Join(grants, ", "))
 		}},
 	}
-	return group("group", "Groups that an organization's identity provider sent", t,
-		list(n, "list", do.ListGroups, "List the groups, and what each leads to"),
-		say(t, "delete", do.DeleteGroup, "Delete a group that an identity provider left behind; SCIM must be off", "Group %s is deleted."))
+	return newCommandGroup("group", "Groups that an organization's identity provider sent", t,
+		newListCommand(n, "list", do.ListGroups, "List the groups, and what each leads to"),
+		newActionCommand(t, "delete", do.DeleteGroup, "Delete a group that an identity provider left behind; SCIM must be off", "Group %s is deleted."))
 }

@@ -50,8 +50,8 @@ const (
 	usersOnly = `{"realm":"saas","users":[%s]}`
 )
 
-// realm returns the arguments that import an export with the provider and these users.
-func (r realmTest) realm(secret, users string) []string {
+// realmArgs returns the arguments that import an export with the provider and these users.
+func (r realmTest) realmArgs(secret, users string) []string {
 	return []string{writeFile(r.t, "realm.json", `{"realm":"saas","users":[`+users+`],"identityProviders":[{"alias":"idp","providerId":"oidc",
 		"config":{"issuer":"`+r.provider.Issuer()+`","clientId":"saas","clientSecret":"`+secret+`","clientAuthMethod":"client_secret_basic"}}]}`), "--organization", "acme"}
 }
@@ -61,8 +61,8 @@ func (r realmTest) acme() *state.Organization {
 	return o
 }
 
-// signsIn reports whether an account of the provider gets a session as the user with Ann's address.
-func (r realmTest) signsIn(login string) bool {
+// canSignIn reports whether an account of the provider gets a session as the user with Ann's address.
+func (r realmTest) canSignIn(login string) bool {
 	r.t.Helper()
 	sessions := func() int {
 		ann, _ := r.acme().UserByName("ann@acme.example")
@@ -79,53 +79,53 @@ func (r realmTest) signsIn(login string) bool {
 	return sessions() > before
 }
 
-func (s *shell) user(slug, name string) (user api.User) {
+func (s *shell) getUser(slug, name string) (user api.User) {
 	s.t.Helper()
-	s.json(&user, "user", "get", slug, name)
+	s.runJSON(&user, "user", "get", slug, name)
 	return user
 }
 
-func TestImport_unverifiedAddressMatchesNobody(t *testing.T) {
+func TestImport_unverifiedEmailMatchesNoUser(t *testing.T) {
 	r := newRealmTest(t)
 	r.run("user", "invite", "acme", "ann@acme.example", "--role", "owner")
-	r.imports(1, r.realm("s3cret", stranger)...).says(t, "realm.json:#1", "--trust-emails")
-	if r.signsIn("mallory@acme.example") || r.user("acme", "ann@acme.example").ReferenceID != "" {
+	r.runImport(1, r.realmArgs("s3cret", stranger)...).wantFinding(t, "realm.json:#1", "--trust-emails")
+	if r.canSignIn("mallory@acme.example") || r.getUser("acme", "ann@acme.example").ReferenceID != "" {
 		t.Error("the stranger is the owner")
 	}
-	r.imports(0, append(r.realm("s3cret", stranger), "--trust-emails")...)
-	if !r.signsIn("mallory@acme.example") {
+	r.runImport(0, append(r.realmArgs("s3cret", stranger), "--trust-emails")...)
+	if !r.canSignIn("mallory@acme.example") {
 		t.Error("--trust-emails has no effect")
 	}
-	r.imports(0, append(r.realm("s3cret", stranger), "--dry-run")...).says(t, "realm.json:#1", "an account with an unverified address is linked to ann@acme.example")
+	r.runImport(0, append(r.realmArgs("s3cret", stranger), "--dry-run")...).wantFinding(t, "realm.json:#1", "an account with an unverified address is linked to ann@acme.example")
 }
 
-func TestImport_takeoverEndsTheLinkOfAnUnverifiedAddress(t *testing.T) {
+func TestImport_scimTakeoverUnlinksUnverifiedAccount(t *testing.T) {
 	r := newRealmTest(t)
-	r.imports(0, r.realm("s3cret", stranger)...)
-	if !r.signsIn("mallory@acme.example") || !r.user("acme", "ann@acme.example").EmailUnverified {
+	r.runImport(0, r.realmArgs("s3cret", stranger)...)
+	if !r.canSignIn("mallory@acme.example") || !r.getUser("acme", "ann@acme.example").EmailUnverified {
 		t.Fatal("the account cannot sign in, or its address counts as verified")
 	}
 	if events := r.run("events", "tail", "--once", "--after", "oldest", "-o", "json"); !strings.Contains(strings.ReplaceAll(events, " ", ""), `"email_verified":false`) {
 		t.Errorf("the events are %s", events)
 	}
-	r.imports(1, writeFile(t, "t.csv", "email,role\nann@acme.example,owner\n"), "--organization", "acme").says(t, "t.csv:2", "as unverified")
+	r.runImport(1, writeFile(t, "t.csv", "email,role\nann@acme.example,owner\n"), "--organization", "acme").wantFinding(t, "t.csv:2", "as unverified")
 
 	var token api.CreatedScimToken
-	r.json(&token, "token", "create", "acme")
+	r.runJSON(&token, "token", "create", "acme")
 	identityProvider{r.shell, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users", `{"userName":"ann@acme.example","emails":[{"value":"ann@acme.example"}]}`)
-	r.imports(0, r.realm("s3cret", stranger)...).says(t, "realm.json:#1", "without a linked account")
-	if r.signsIn("mallory@acme.example") || !r.signsIn("ann@acme.example") || r.user("acme", "ann@acme.example").EmailUnverified {
+	r.runImport(0, r.realmArgs("s3cret", stranger)...).wantFinding(t, "realm.json:#1", "without a linked account")
+	if r.canSignIn("mallory@acme.example") || !r.canSignIn("ann@acme.example") || r.getUser("acme", "ann@acme.example").EmailUnverified {
 		t.Error("the stranger can still sign in, or Ann cannot")
 	}
 }
 
 func TestImport_unverifiedAddressDoesNotMatchAtSignIn(t *testing.T) {
 	r := newRealmTest(t)
-	args := r.realm("s3cret", `{"id":"1","username":"a","email":"ann@acme.example","emailVerified":false,"enabled":true,"credentials":[{}]}`)
-	if r.imports(0, args...); r.signsIn("ann@acme.example") {
+	args := r.realmArgs("s3cret", `{"id":"1","username":"a","email":"ann@acme.example","emailVerified":false,"enabled":true,"credentials":[{}]}`)
+	if r.runImport(0, args...); r.canSignIn("ann@acme.example") {
 		t.Error("the address matched")
 	}
-	if r.imports(0, append(args, "--trust-emails")...); !r.signsIn("ann@acme.example") {
+	if r.runImport(0, append(args, "--trust-emails")...); !r.canSignIn("ann@acme.example") {
 		t.Error("a second run with --trust-emails has not verified the address")
 	}
 }
@@ -134,8 +134,8 @@ func TestImport_unverifiedRowWithoutIDCanBeRepeated(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	args := []string{writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\n"), "--organization", "acme"}
-	s.imports(0, args...)
-	s.imports(0, args...).want(t, "people", map[string]int{"unchanged": 1})
+	s.runImport(0, args...)
+	s.runImport(0, args...).wantCounts(t, "people", map[string]int{"unchanged": 1})
 }
 
 func TestImport_unverifiedAddressWaitsForTheUpgrade(t *testing.T) {
@@ -143,28 +143,28 @@ func TestImport_unverifiedAddressWaitsForTheUpgrade(t *testing.T) {
 		p.Ledger = fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, command.NinthLevel)
 	})
 	s.run("org", "create", "acme")
-	report := s.imports(1, writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\nbob@acme.example,true\n"), "--organization", "acme")
-	report.want(t, "people", map[string]int{"created": 1, "refused": 1})
-	report.says(t, "t.csv:2", "all of its nodes")
+	report := s.runImport(1, writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\nbob@acme.example,true\n"), "--organization", "acme")
+	report.wantCounts(t, "people", map[string]int{"created": 1, "refused": 1})
+	report.wantFinding(t, "t.csv:2", "all of its nodes")
 }
 
-func TestImport_userNameSelectsNobody(t *testing.T) {
+func TestImport_doesNotMatchByUserName(t *testing.T) {
 	r := newRealmTest(t)
 	r.provision("acme", "ann", "ann@acme.example")
-	r.imports(1, r.realm("s3cret", `{"id":"1","username":"ann","enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`)...).
-		says(t, "realm.json:#1", "a name does not identify a person")
+	r.runImport(1, r.realmArgs("s3cret", `{"id":"1","username":"ann","enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`)...).
+		wantFinding(t, "realm.json:#1", "a name does not identify a person")
 }
 
 func TestImport_aliasNeverMatchesAName(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "mallory", "--name", "Globex")
 	s.run("org", "create", "acme")
-	s.imports(0, writeFile(t, "t.csv", "organization,team\nGlobex,Sales\n")).says(t, "t.csv:2", "organization mallory by its name")
-	report := s.imports(0, writeFile(t, "realm.json", `{"realm":"saas","users":[{"id":"1","username":"hank","email":"hank@globex.example","enabled":true}],
+	s.runImport(0, writeFile(t, "t.csv", "organization,team\nGlobex,Sales\n")).wantFinding(t, "t.csv:2", "organization mallory by its name")
+	report := s.runImport(0, writeFile(t, "realm.json", `{"realm":"saas","users":[{"id":"1","username":"hank","email":"hank@globex.example","enabled":true}],
 		"organizations":[{"id":"o1","alias":"globex","members":[{"username":"hank"}],"domains":[{"name":"globex.example"},{"name":"gmail.com"}]},{"id":"o2","alias":"acme"}]}`))
-	report.says(t, "realm.json", "organization acme by its slug")
-	report.says(t, "realm.json", "without the domain gmail.com")
-	if globex, _ := s.imported("globex", "1"); !slices.Equal(globex.Record().Domains, []string{"globex.example"}) {
+	report.wantFinding(t, "realm.json", "organization acme by its slug")
+	report.wantFinding(t, "realm.json", "without the domain gmail.com")
+	if globex, _ := s.importedUser("globex", "1"); !slices.Equal(globex.Record().Domains, []string{"globex.example"}) {
 		t.Errorf("the domains are %q", globex.Record().Domains)
 	}
 }
@@ -175,21 +175,21 @@ func TestImport_slugAndIDOfDifferentOrganizations(t *testing.T) {
 	s.run("org", "create", "beta", "--reference-id", "2")
 	const good, bad = "beta,2,bob@beta.example,\n", "acme,2,ann@acme.example,owner\n"
 	for _, rows := range []string{bad, good + bad, bad + good} {
-		s.imports(1, writeFile(t, "t.csv", "organization,organization_id,email,role\n"+rows))
-		s.fails(1, "ann@acme.example", "user", "get", "beta", "ann@acme.example")
+		s.runImport(1, writeFile(t, "t.csv", "organization,organization_id,email,role\n"+rows))
+		s.expectError(1, "ann@acme.example", "user", "get", "beta", "ann@acme.example")
 	}
-	s.user("beta", "bob@beta.example")
-	namesakes := writeFile(t, "t.csv", "organization,organization_id\nGlobex,3\nGlobex,4\n")
-	s.imports(0, namesakes, "--create-organizations")
-	s.imports(0, namesakes, "--create-organizations").want(t, "organizations", map[string]int{"unchanged": 2})
+	s.getUser("beta", "bob@beta.example")
+	sameName := writeFile(t, "t.csv", "organization,organization_id\nGlobex,3\nGlobex,4\n")
+	s.runImport(0, sameName, "--create-organizations")
+	s.runImport(0, sameName, "--create-organizations").wantCounts(t, "organizations", map[string]int{"unchanged": 2})
 }
 
 func TestImport_scimIDKeepsNameAddressAndState(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	s.imports(0, writeFile(t, "t.csv", "id,email,name,active,department\n1,ann@acme.example,Ann,false,Sales\n"), "--organization", "acme")
-	s.imports(0, writeFile(t, "t.csv", "id,scim_id,external_id,email,name,active,title\n1,s1,e1,new@acme.example,New,true,Boss\n"), "--organization", "acme")
-	o, ann := s.imported("acme", "1")
+	s.runImport(0, writeFile(t, "t.csv", "id,email,name,active,department\n1,ann@acme.example,Ann,false,Sales\n"), "--organization", "acme")
+	s.runImport(0, writeFile(t, "t.csv", "id,scim_id,external_id,email,name,active,title\n1,s1,e1,new@acme.example,New,true,Boss\n"), "--organization", "acme")
+	o, ann := s.importedUser("acme", "1")
 	document := ann.Attributes.Text()
 	if ann.UserName != "ann@acme.example" || ann.Email() != ann.UserName || ann.DisplayName != "Ann" || ann.Active ||
 		strings.Contains(document, "Boss") || !strings.Contains(document, "Sales") {
@@ -200,13 +200,13 @@ func TestImport_scimIDKeepsNameAddressAndState(t *testing.T) {
 	}
 }
 
-func TestImport_missingConnectionOpensNoOtherWayIn(t *testing.T) {
+func TestImport_missingConnectionDoesNotEnableEmailSignIn(t *testing.T) {
 	r := newRealmTest(t)
 	const ann = `{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":true,"enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
-	r.imports(1, r.realm("**********", ann)...)
-	r.imports(0, r.realm("s3cret", "")...)
-	r.imports(0, r.realm("**********", ann)...)
-	if kind, _ := r.acme().AccountKind("ann@acme.example"); kind != directory.AccountNone || !r.signsIn("mallory@acme.example") {
+	r.runImport(1, r.realmArgs("**********", ann)...)
+	r.runImport(0, r.realmArgs("s3cret", "")...)
+	r.runImport(0, r.realmArgs("**********", ann)...)
+	if kind, _ := r.acme().AccountKind("ann@acme.example"); kind != directory.AccountNone || !r.canSignIn("mallory@acme.example") {
 		t.Error("Ann can sign in by email, or not with her linked account")
 	}
 }
@@ -214,63 +214,63 @@ func TestImport_missingConnectionOpensNoOtherWayIn(t *testing.T) {
 func TestImport_inactivePersonCanBeActivated(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	s.imports(0, writeFile(t, "t.csv", "email,active\nann@acme.example,false\nbob@guest.example,false\n"), "--organization", "acme")
+	s.runImport(0, writeFile(t, "t.csv", "email,active\nann@acme.example,false\nbob@guest.example,false\n"), "--organization", "acme")
 	s.run("user", "update", "acme", "ann@acme.example", "--active", "true")
-	if !s.user("acme", "ann@acme.example").Active {
+	if !s.getUser("acme", "ann@acme.example").Active {
 		t.Error("Ann is not active")
 	}
-	bob := s.user("acme", "bob@guest.example").ID
+	bob := s.getUser("acme", "bob@guest.example").ID
 	var token api.CreatedScimToken
-	s.json(&token, "token", "create", "acme")
+	s.runJSON(&token, "token", "create", "acme")
 	identityProvider{s, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users", `{"userName":"bob","active":false,"emails":[{"value":"bob@guest.example"}]}`)
-	s.fails(1, "at the identity provider", "user", "update", "acme", "bob", "--active", "true")
-	s.fails(1, "the identity provider deactivated bob", "user", "update", "acme", bob, "--active", "true")
+	s.expectError(1, "at the identity provider", "user", "update", "acme", "bob", "--active", "true")
+	s.expectError(1, "the identity provider deactivated bob", "user", "update", "acme", bob, "--active", "true")
 }
 
 func TestImport_largeFileIsRejectedByItsSize(t *testing.T) {
 	file := writeFile(t, "large.csv", "")
-	if err := os.Truncate(file, maxImportFile+1); err != nil {
+	if err := os.Truncate(file, maxImportFileSize+1); err != nil {
 		t.Fatal(err)
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	_, err := importFiles([]string{file}, nil)
+	_, err := readImportFiles([]string{file}, nil)
 	runtime.ReadMemStats(&after)
-	if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || !strings.Contains(err.Error(), "larger than") || allocated > maxImportFile/4 {
+	if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || !strings.Contains(err.Error(), "larger than") || allocated > maxImportFileSize/4 {
 		t.Errorf("%v, after allocating %d bytes", err, allocated)
 	}
 }
 
-func TestMove_namesPeopleWhoWereImportedTwice(t *testing.T) {
+func TestMove_reportsUsersImportedInBothClusters(t *testing.T) {
 	one, two := newShell(t), newOtherCluster(t, 0)
 	realm := writeFile(t, "realm.json", fmt.Sprintf(usersOnly, stranger))
 	one.run("org", "create", "acme")
 	two.run("org", "create", "beta")
-	one.imports(0, realm, "--organization", "acme")
+	one.runImport(0, realm, "--organization", "acme")
 	two.run("import", realm, "--organization", "beta")
-	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.file}
-	one.fails(1, "an owner has to consent", move...)
-	one.consent("us")
-	one.fails(1, bobID+" (in beta)", move...)
+	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile}
+	one.expectError(1, "an owner has to consent", move...)
+	one.consentToMove("us")
+	one.expectError(1, bobID+" (in beta)", move...)
 	two.run("user", "delete", "beta", bobID, "--erase", "--yes")
 	one.run(move...)
-	if moved := two.user("acme", bobID); !moved.EmailUnverified {
+	if moved := two.getUser("acme", bobID); !moved.EmailUnverified {
 		text, _ := json.Marshal(moved)
 		t.Errorf("the address counts as verified after the move: %s", text)
 	}
 }
 
-func TestImport_newSCIMIDBringsNobodyBack(t *testing.T) {
+func TestImport_newSCIMIDDoesNotReactivateUser(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var token api.CreatedScimToken
-	s.json(&token, "token", "create", "acme")
+	s.runJSON(&token, "token", "create", "acme")
 	provider := identityProvider{s, token.SCIMBase, string(token.Token)}
 	provider.call(201, "POST", "/Users", `{"userName":"ann","emails":[{"value":"ann@acme.example"}]}`)
-	provider.call(204, "DELETE", "/Users/"+s.user("acme", "ann").ID, "")
+	provider.call(204, "DELETE", "/Users/"+s.getUser("acme", "ann").ID, "")
 	provider.call(201, "POST", "/Users", `{"userName":"bob","active":false,"emails":[{"value":"bob@acme.example"}]}`)
 	s.run("token", "revoke", "acme", token.ID) // Without a used token, the import accepts SCIM users again.
-	report := s.imports(1, writeFile(t, "t.csv", `scim_id,user_name,email,active
+	report := s.runImport(1, writeFile(t, "t.csv", `scim_id,user_name,email,active
 1,ann,,true
 2,lee,ann@acme.example,true
 3,ray,bob@acme.example,true
@@ -278,7 +278,7 @@ func TestImport_newSCIMIDBringsNobodyBack(t *testing.T) {
 5,cy-left,cy@acme.example,false
 6,cy-returned,cy@acme.example,true
 `), "--organization", "acme")
-	report.want(t, "people", map[string]int{"created": 2, "refused": 4})
-	report.says(t, "t.csv:3", "the identity provider deleted")
-	report.says(t, "t.csv:4", "the identity provider deactivated bob")
+	report.wantCounts(t, "people", map[string]int{"created": 2, "refused": 4})
+	report.wantFinding(t, "t.csv:3", "the identity provider deleted")
+	report.wantFinding(t, "t.csv:4", "the identity provider deactivated bob")
 }

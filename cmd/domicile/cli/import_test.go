@@ -26,14 +26,14 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-type reported struct{ importReport }
+type importResult struct{ importReport }
 
-// imports runs an import, which must end with this status, and checks the ledger.
-func (s *shell) imports(code int, args ...string) (report reported) {
+// runImport runs an import, which must end with this status, and checks the ledger.
+func (s *shell) runImport(code int, args ...string) (report importResult) {
 	s.t.Helper()
-	out, complaint, got := s.bare("", slices.Concat([]string{"import"}, args, []string{"-o", "json", "--url", s.url, "--token-file", s.file})...)
+	out, stderr, got := s.runRaw("", slices.Concat([]string{"import"}, args, []string{"-o", "json", "--url", s.url, "--token-file", s.tokenFile})...)
 	if _, document, _ := strings.Cut(out, "{"); got != code || json.Unmarshal([]byte("{"+document), &report) != nil {
-		s.t.Fatalf("import: exit %d %q, want %d\n%s", got, complaint, code, out)
+		s.t.Fatalf("import: exit %d %q, want %d\n%s", got, stderr, code, out)
 	}
 	if err := s.ledgerView().Check(); err != nil {
 		s.t.Fatal(err)
@@ -50,11 +50,11 @@ func (s *shell) ledgerView() *state.View {
 	return view
 }
 
-// imported finds somebody by their reference id.
-func (s *shell) imported(slug, referenceID string) (*state.Organization, *directory.User) {
+// importedUser finds somebody by their reference id.
+func (s *shell) importedUser(slug, referenceID string) (*state.Organization, *directory.User) {
 	s.t.Helper()
 	o, _ := s.ledgerView().OrganizationBySlug(slug)
-	id, _ := o.ByReferenceID(directory.OfUser, referenceID)
+	id, _ := o.ByReferenceID(directory.ReferenceUser, referenceID)
 	user, ok := o.User(directory.ResourceID(id))
 	if !ok {
 		s.t.Fatalf("nobody in %s has the reference id %s", slug, referenceID)
@@ -67,11 +67,11 @@ func (s *shell) wantTeam(slug, team string, want ...string) {
 	s.t.Helper()
 	cmd := new(cobra.Command)
 	cmd.SetContext(s.t.Context())
-	c, path, err := (&target{url: s.url, tokenFile: s.file}).find(cmd, api.Do.ListTeamMembers.Row, []string{slug, team})
+	c, path, err := (&target{url: s.url, tokenFile: s.tokenFile}).resolvePath(cmd, api.Do.ListTeamMembers.Spec, []string{slug, team})
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	members, err := every[api.TeamMember](s.t.Context(), c, path, "members", nil, 0)
+	members, err := listAll[api.TeamMember](s.t.Context(), c, path, "members", nil, 0)
 	var got []string
 	for _, member := range members {
 		got = append(got, member.UserName+" "+member.Role)
@@ -81,17 +81,17 @@ func (s *shell) wantTeam(slug, team string, want ...string) {
 	}
 }
 
-func (r reported) want(t *testing.T, kind string, want map[string]int) {
+func (r importResult) wantCounts(t *testing.T, kind string, want map[string]int) {
 	t.Helper()
 	if !maps.Equal(r.Counts[kind], want) {
 		t.Errorf("%s: %v, want %v\n%+v", kind, r.Counts[kind], want, r.Findings)
 	}
 }
 
-func (r reported) says(t *testing.T, where, why string) {
+func (r importResult) wantFinding(t *testing.T, where, reason string) {
 	t.Helper()
-	if !slices.ContainsFunc(r.Findings, func(f importfile.Finding) bool { return f.Where == where && strings.Contains(f.Why, why) }) {
-		t.Errorf("nothing says %q of %s: %+v", why, where, r.Findings)
+	if !slices.ContainsFunc(r.Findings, func(f importfile.Finding) bool { return f.Where == where && strings.Contains(f.Why, reason) }) {
+		t.Errorf("nothing says %q of %s: %+v", reason, where, r.Findings)
 	}
 }
 
@@ -108,29 +108,29 @@ func TestImport_table(t *testing.T) {
 7,fay@beta.example,Fay,,true,,,Beta Inc.
 `)
 	before := s.ledgerView()
-	tried := s.imports(1, file, "--dry-run")
+	dryRun := s.runImport(1, file, "--dry-run")
 	if s.ledgerView().Seq() != before.Seq() {
 		t.Fatal("the dry run wrote")
 	}
-	did := s.imports(1, file)
-	if !slices.Equal(tried.Findings, did.Findings) || !maps.EqualFunc(tried.Counts, did.Counts, maps.Equal) {
-		t.Errorf("the dry run said\n%+v\nand the import\n%+v", tried, did)
+	applied := s.runImport(1, file)
+	if !slices.Equal(dryRun.Findings, applied.Findings) || !maps.EqualFunc(dryRun.Counts, applied.Counts, maps.Equal) {
+		t.Errorf("the dry run said\n%+v\nand the import\n%+v", dryRun, applied)
 	}
-	did.want(t, "people", map[string]int{"created": 4, "refused": 2})
-	did.want(t, "teams", map[string]int{"created": 2})
-	did.says(t, "users.csv:5", "a spreadsheet has changed")
-	did.says(t, "users.csv:6", "root user's address")
-	did.says(t, "users.csv:7", "without a role")
-	did.says(t, "users.csv:8", "no such organization")
+	applied.wantCounts(t, "people", map[string]int{"created": 4, "refused": 2})
+	applied.wantCounts(t, "teams", map[string]int{"created": 2})
+	applied.wantFinding(t, "users.csv:5", "a spreadsheet has changed")
+	applied.wantFinding(t, "users.csv:6", "root user's address")
+	applied.wantFinding(t, "users.csv:7", "without a role")
+	applied.wantFinding(t, "users.csv:8", "no such organization")
 	s.wantTeam("acme", "Sales", "ann@acme.example member", "bob@acme.example member")
-	o, ann := s.imported("acme", "1")
+	o, ann := s.importedUser("acme", "1")
 	if kind, _ := o.AccountKind("ann@acme.example"); ann.DisplayName != "Ann Lee" || kind != directory.AccountInvited {
 		t.Errorf("Ann is %+v, and cannot sign in with a mailed code", ann)
 	}
 	if grant, ok := o.Grant(&directory.Grant{User: ann.Number, Role: directory.RoleAdministrator}); !ok || grant.Role != directory.RoleAdministrator {
 		t.Error("Ann is no administrator")
 	}
-	if _, cy := s.imported("acme", "3"); cy.Active {
+	if _, cy := s.importedUser("acme", "3"); cy.Active {
 		t.Error("Cy is active")
 	}
 	if s.ledgerView().MessageCount() != before.MessageCount() {
@@ -140,21 +140,21 @@ func TestImport_table(t *testing.T) {
 	s.run("user", "delete", "acme", "bob@acme.example", "--yes")
 	s.run("user", "delete", "acme", "eve@acme.example", "--erase", "--yes")
 	before = s.ledgerView()
-	again := s.imports(1, file)
-	again.want(t, "people", map[string]int{"unchanged": 2, "refused": 4})
-	again.says(t, "users.csv:3", "was deleted here")
-	again.says(t, "users.csv:7", "was deleted here")
+	second := s.runImport(1, file)
+	second.wantCounts(t, "people", map[string]int{"unchanged": 2, "refused": 4})
+	second.wantFinding(t, "users.csv:3", "was deleted here")
+	second.wantFinding(t, "users.csv:7", "was deleted here")
 	if s.ledgerView().Seq() != before.Seq() {
 		t.Error("the second run wrote")
 	}
 
-	s.imports(1, file, "--create-organizations").want(t, "organizations", map[string]int{"created": 1, "unchanged": 1})
-	s.imported("beta-inc", "7")
-	s.imports(0, writeFile(t, "members.csv", "user_id;team;team_id;team_role\n1;Board;t9;admin\n"), "--organization", "acme")
+	s.runImport(1, file, "--create-organizations").wantCounts(t, "organizations", map[string]int{"created": 1, "unchanged": 1})
+	s.importedUser("beta-inc", "7")
+	s.runImport(0, writeFile(t, "members.csv", "user_id;team;team_id;team_role\n1;Board;t9;admin\n"), "--organization", "acme")
 	s.wantTeam("acme", "Board", "ann@acme.example administrator")
 }
 
-func TestImport_goesOnAfterABreak(t *testing.T) {
+func TestImport_resumesAfterFailure(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	table := "id,email,team\n"
@@ -162,35 +162,35 @@ func TestImport_goesOnAfterABreak(t *testing.T) {
 		table += fmt.Sprintf("%d,u%[1]d@acme.example,Team %d\n", i, i%3)
 	}
 	file, commands := writeFile(t, "users.csv", table), 0
-	s.ledger.Before(func(c command.Command) error {
+	s.ledger.BeforeApply(func(c command.Command) error {
 		if commands++; commands > 2 {
 			return errors.New("the disk is gone")
 		}
 		return nil
 	})
-	s.fails(1, "run it again to go on", "import", file, "--organization", "acme")
-	s.ledger.Before(nil)
-	report := s.imports(0, file, "--organization", "acme")
+	s.expectError(1, "run it again to go on", "import", file, "--organization", "acme")
+	s.ledger.BeforeApply(nil)
+	report := s.runImport(0, file, "--organization", "acme")
 	if people := report.Counts["people"]; people["unchanged"] == 0 || people["created"] == 0 {
 		t.Errorf("the second run did not go on: %v", people)
 	}
-	if o, _ := s.imported("acme", "519"); o.UserCount(directory.SourceInvited) != 520 || o.GrantCount() != 520 {
+	if o, _ := s.importedUser("acme", "519"); o.UserCount(directory.SourceInvited) != 520 || o.GrantCount() != 520 {
 		t.Errorf("%d people, %d memberships", o.UserCount(directory.SourceInvited), o.GrantCount())
 	}
 }
 
 // Somebody else takes an address between the draft and the commands.
-func TestImport_overtaken(t *testing.T) {
+func TestImport_handlesConcurrentInvite(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	s.ledger.Before(func(c command.Command) error {
-		s.ledger.Before(nil)
+	s.ledger.BeforeApply(func(c command.Command) error {
+		s.ledger.BeforeApply(nil)
 		s.run("user", "invite", "acme", "bob@acme.example")
 		return nil
 	})
-	s.imports(0, writeFile(t, "users.csv", "id,email\n1,ann@acme.example\n2,bob@acme.example\n3,cy@acme.example\n"), "--organization", "acme")
-	s.imported("acme", "2")
-	if o, _ := s.imported("acme", "3"); o.UserCount(directory.SourceInvited) != 3 {
+	s.runImport(0, writeFile(t, "users.csv", "id,email\n1,ann@acme.example\n2,bob@acme.example\n3,cy@acme.example\n"), "--organization", "acme")
+	s.importedUser("acme", "2")
+	if o, _ := s.importedUser("acme", "3"); o.UserCount(directory.SourceInvited) != 3 {
 		t.Errorf("%d people", o.UserCount(directory.SourceInvited))
 	}
 }
@@ -211,7 +211,7 @@ const (
 	bobID = "0b6f1c1e-7a55-4c1d-9d0a-000000000002"
 )
 
-func keycloakExport(t *testing.T, issuer string) string {
+func writeKeycloakExport(t *testing.T, issuer string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, content := range map[string]string{
@@ -250,28 +250,28 @@ func TestImport_keycloak(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(provider.Close)
-	dir := keycloakExport(t, provider.Issuer())
-	s.imports(1, dir, "--dry-run").want(t, "people", map[string]int{"created": 3})
+	dir := writeKeycloakExport(t, provider.Issuer())
+	s.runImport(1, dir, "--dry-run").wantCounts(t, "people", map[string]int{"created": 3})
 	if s.ledgerView().OrganizationCount() != 0 {
 		t.Fatal("the dry run made an organization")
 	}
-	report := s.imports(1, dir)
-	report.want(t, "connections", map[string]int{"created": 1, "refused": 1})
-	report.says(t, "saas-realm.json", "masked")
-	report.says(t, "saas-realm.json", "SAML")
-	report.says(t, "saas-users-0.json:#2", "passwords")
-	report.says(t, "saas-users-0.json:#3", "service accounts")
+	report := s.runImport(1, dir)
+	report.wantCounts(t, "connections", map[string]int{"created": 1, "refused": 1})
+	report.wantFinding(t, "saas-realm.json", "masked")
+	report.wantFinding(t, "saas-realm.json", "SAML")
+	report.wantFinding(t, "saas-users-0.json:#2", "passwords")
+	report.wantFinding(t, "saas-users-0.json:#3", "service accounts")
 	s.wantTeam("acme", "Eng/Backend", "ann@acme.example member")
-	acme, ann := s.imported("acme", annID)
-	_, bob := s.imported("acme", bobID)
-	if _, twin := s.imported("beta", bobID); ann.ID != annID || bob.ID != bobID || twin.ID == bobID || acme.Record().ReferenceID != "o1" {
+	acme, ann := s.importedUser("acme", annID)
+	_, bob := s.importedUser("acme", bobID)
+	if _, twin := s.importedUser("beta", bobID); ann.ID != annID || bob.ID != bobID || twin.ID == bobID || acme.Record().ReferenceID != "o1" {
 		t.Errorf("the ids are %s, %s and %s", ann.ID, bob.ID, twin.ID)
 	}
 	if kind, _ := acme.AccountKind("ann@acme.example"); kind != directory.AccountNone || s.ledgerView().MessageCount() != 0 {
 		t.Error("Ann can go round her provider, or somebody is mailed")
 	}
 	seq := s.ledgerView().Seq()
-	if s.imports(1, dir); s.ledgerView().Seq() != seq {
+	if s.runImport(1, dir); s.ledgerView().Seq() != seq {
 		t.Error("the second run wrote")
 	}
 
@@ -282,19 +282,19 @@ func TestImport_keycloak(t *testing.T) {
 		t.Fatal(err, trail)
 	}
 	defer page.Body.Close()
-	if acme, _ = s.imported("acme", annID); len(slices.Collect(acme.SessionsOf(ann.Number))) != 1 {
+	if acme, _ = s.importedUser("acme", annID); len(slices.Collect(acme.SessionsOf(ann.Number))) != 1 {
 		t.Fatalf("Ann is not signed in: %d at %v", page.StatusCode, trail)
 	}
 
 	// The identity provider provisions them later. It gets its own people, and no guests.
 	var token api.CreatedScimToken
-	s.json(&token, "token", "create", "acme")
+	s.runJSON(&token, "token", "create", "acme")
 	idp := identityProvider{s, token.SCIMBase, string(token.Token)}
-	if made := idp.call(201, "POST", "/Users", `{"userName":"alee","emails":[{"value":"Ann@acme.example"}]}`); made["id"] != annID {
-		t.Errorf("the provider got %v", made)
+	if created := idp.call(201, "POST", "/Users", `{"userName":"alee","emails":[{"value":"Ann@acme.example"}]}`); created["id"] != annID {
+		t.Errorf("the provider got %v", created)
 	}
 	idp.call(409, "POST", "/Users", `{"userName":"bob@guest.example"}`)
-	if acme, ann = s.imported("acme", annID); ann.Source != directory.SourceSCIM || acme.UserCount(directory.SourceJIT) != 0 {
+	if acme, ann = s.importedUser("acme", annID); ann.Source != directory.SourceSCIM || acme.UserCount(directory.SourceJIT) != 0 {
 		t.Errorf("Ann is %+v", ann)
 	}
 	s.wantTeam("acme", "Eng/Backend", "alee member")
@@ -308,7 +308,7 @@ type identityProvider struct {
 	base, token string
 }
 
-func (p identityProvider) call(status int, method, path, body string) (answer map[string]any) {
+func (p identityProvider) call(status int, method, path, body string) (result map[string]any) {
 	p.t.Helper()
 	request, err := http.NewRequestWithContext(p.t.Context(), method, p.base+path, strings.NewReader(body))
 	if err != nil {
@@ -321,10 +321,10 @@ func (p identityProvider) call(status int, method, path, body string) (answer ma
 	}
 	defer response.Body.Close()
 	text, _ := io.ReadAll(response.Body)
-	if response.StatusCode != status || len(text) > 0 && json.Unmarshal(text, &answer) != nil {
+	if response.StatusCode != status || len(text) > 0 && json.Unmarshal(text, &result) != nil {
 		p.t.Fatalf("%s %s: %d, want %d: %s", method, p.base+path, response.StatusCode, status, text)
 	}
-	return answer
+	return result
 }
 
 // valuesOf lists one attribute of each element of a list.
@@ -344,28 +344,28 @@ const (
 	savedGroups = `{"totalResults":2,"Resources":[
 		{"id":"1","displayName":"Sales","members":[{"value":"1"},{"value":"auth0|7"}]},
 		{"id":"2","displayName":"All","members":[{"value":"1","type":"Group"}]}]}`
-	patchOf = `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[%s]}`
+	patchRequestFormat = `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[%s]}`
 )
 
-func TestImport_takesSCIMOver(t *testing.T) {
+func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 	for _, path := range []string{"/scim/v2", "/api/v1/scim", "/scim/v2/customers/42", "/scim/v2/acme", ""} {
 		t.Run(path, func(t *testing.T) {
 			s := newShell(t)
 			s.run("org", "create", "acme", "--domain", "acme.example", "--scim", "off")
 			s.run("org", "create", "beta")
-			s.imports(0, writeFile(t, "users.csv", "id,email\nu-1,ann@acme.example\n"), "--organization", "acme")
-			_, before := s.imported("acme", "u-1")
+			s.runImport(0, writeFile(t, "users.csv", "id,email\nu-1,ann@acme.example\n"), "--organization", "acme")
+			_, before := s.importedUser("acme", "u-1")
 			args := []string{
 				writeFile(t, "groups.json", savedGroups), writeFile(t, "users.json", savedUsers), "--organization", "acme",
 				"--scim-path", "https://app.example" + path + "/", "--scim-token-file", writeFile(t, "token", "old-token-of-acme\n"),
 			}
-			report := s.imports(0, args...)
-			report.want(t, "people", map[string]int{"created": 2, "completed": 1})
-			report.says(t, "users.json:#2", "shoeSize")
-			s.imports(0, writeFile(t, "beta.csv", "organization,scim_id,user_name,scim_token_sha256\n"+
+			report := s.runImport(0, args...)
+			report.wantCounts(t, "people", map[string]int{"created": 2, "completed": 1})
+			report.wantFinding(t, "users.json:#2", "shoeSize")
+			s.runImport(0, writeFile(t, "beta.csv", "organization,scim_id,user_name,scim_token_sha256\n"+
 				fmt.Sprintf("beta,1,zoe@beta.example,%x\n", seal.HashToken("old-token-of-beta"))), "--scim-path", path+"/")
 			acme := identityProvider{s, "https://us.example.com" + path, "old-token-of-acme"}
-			goOn(t, acme)
+			continueProvisioning(t, acme)
 
 			if zoe := (identityProvider{s, acme.base, "old-token-of-beta"}).call(200, "GET", "/Users/1", ""); zoe["userName"] != "zoe@beta.example" {
 				t.Errorf("the other organization's user 1 is %v", zoe)
@@ -373,28 +373,28 @@ func TestImport_takesSCIMOver(t *testing.T) {
 			identityProvider{s, acme.base, "a-wrong-token"}.call(401, "GET", "/Users/1", "")
 			identityProvider{s, "https://us.example.com/other", acme.token}.call(401, "GET", "/Users/1", "")
 			var fresh api.CreatedScimToken
-			s.json(&fresh, "token", "create", "acme")
+			s.runJSON(&fresh, "token", "create", "acme")
 			identityProvider{s, acme.base, string(fresh.Token)}.call(200, "GET", "/Users/1", "")
-			s.ledger.Cut(true)
+			s.ledger.SetUnavailable(true)
 			acme.call(503, "GET", "/Users/1", "")
-			s.ledger.Cut(false)
+			s.ledger.SetUnavailable(false)
 
-			o, ann := s.imported("acme", "u-1")
+			o, ann := s.importedUser("acme", "u-1")
 			if ann.ID != before.ID || ann.Active {
 				t.Errorf("Ann is %+v", ann)
 			}
 			token := slices.Collect(o.TokensOf(directory.TokenBearer, ""))[0]
-			s.ledger.Must("", &command.TouchTokens{Uses: []command.TokenUse{{Organization: o.Record().ID, ID: token.ID, At: token.Created}}})
+			s.ledger.MustApply("", &command.TouchTokens{Uses: []command.TokenUse{{Organization: o.Record().ID, ID: token.ID, At: token.Created}}})
 			seq := s.ledgerView().Seq()
-			if s.imports(1, args...); s.ledgerView().Seq() != seq {
+			if s.runImport(1, args...); s.ledgerView().Seq() != seq {
 				t.Error("an import that came too late has undone what the identity provider did")
 			}
 		})
 	}
 }
 
-// goOn does what an identity provider does that knows nothing of the import.
-func goOn(t *testing.T, idp identityProvider) {
+// continueProvisioning does what an identity provider does that knows nothing of the import.
+func continueProvisioning(t *testing.T, idp identityProvider) {
 	t.Helper()
 	want := func(got []string, want ...string) {
 		t.Helper()
@@ -412,61 +412,61 @@ func goOn(t *testing.T, idp identityProvider) {
 	identityProvider{idp.shell, cy["meta"].(map[string]any)["location"].(string), idp.token}.call(200, "GET", "", "")
 
 	dee := idp.call(201, "POST", "/Users", `{"userName":"dee@acme.example"}`)["id"].(string)
-	sales := idp.call(200, "PATCH", "/Groups/1", fmt.Sprintf(patchOf,
+	sales := idp.call(200, "PATCH", "/Groups/1", fmt.Sprintf(patchRequestFormat,
 		`{"op":"remove","path":"members[value eq \"auth0|7\"]"},{"op":"add","path":"members","value":[{"value":"4711"},{"value":"`+dee+`"}]}`))
 	want(valuesOf(sales["members"], "value"), "1", "4711", dee)
 	want([]string{fmt.Sprint(idp.call(200, "PUT", "/Users/4711", `{"id":"4711","userName":"rob@acme.example"}`)["id"])}, "4711")
-	idp.call(200, "PATCH", "/Users/1", fmt.Sprintf(patchOf, `{"op":"replace","value":{"id":"1","active":false}}`))
+	idp.call(200, "PATCH", "/Users/1", fmt.Sprintf(patchRequestFormat, `{"op":"replace","value":{"id":"1","active":false}}`))
 	idp.call(204, "DELETE", "/Users/auth0%7C7", "")
 	idp.call(404, "GET", "/Users/auth0%7C7", "")
 	idp.call(204, "DELETE", "/Groups/2", "")
 	idp.wantTeam("acme", "Sales", "rob@acme.example member", "dee@acme.example member")
 }
 
-func TestImport_revokedTokenStaysSo(t *testing.T) {
+func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta")
 	args := []string{"--scim-path", "/scim/v2", "--scim-token-file", writeFile(t, "token", "old-token-of-acme\n"), "--organization"}
 	idp := identityProvider{s, "https://us.example.com/scim/v2", "old-token-of-acme"}
-	s.imports(0, append(args, "acme")...)
-	s.imports(0, append(args, "acme")...).want(t, "SCIM endpoints", map[string]int{"unchanged": 1})
+	s.runImport(0, append(args, "acme")...)
+	s.runImport(0, append(args, "acme")...).wantCounts(t, "SCIM endpoints", map[string]int{"unchanged": 1})
 	idp.call(200, "GET", "/Users", "")
 	token, _ := s.ledgerView().TokenByHash(seal.HashToken(idp.token))
 	s.run("token", "revoke", "acme", string(token.ID), "--yes")
-	s.imports(1, append(args, "acme")...).says(t, "--organization", "has been revoked")
+	s.runImport(1, append(args, "acme")...).wantFinding(t, "--organization", "has been revoked")
 	idp.call(401, "GET", "/Users", "")
-	s.imports(0, append(args, "beta")...) // it was given to the wrong organization
+	s.runImport(0, append(args, "beta")...) // it was given to the wrong organization
 }
 
-func TestImport_rowsAboutWhoIsThere(t *testing.T) {
+func TestImport_rowsForExistingUsers(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	table := func(code int, content string) reported {
+	table := func(code int, content string) importResult {
 		t.Helper()
-		return s.imports(code, writeFile(t, "t.csv", content), "--organization", "acme")
+		return s.runImport(code, writeFile(t, "t.csv", content), "--organization", "acme")
 	}
 	wantRole := func(id string, want directory.RoleID) {
 		t.Helper()
-		o, user := s.imported("acme", id)
+		o, user := s.importedUser("acme", id)
 		if grant, ok := o.Grant(&directory.Grant{User: user.Number, Role: directory.RoleOwner}); !ok || grant.Role != want {
 			t.Errorf("%s has %+v, want %s", user.UserName, grant, want)
 		}
 	}
 	table(0, "id,email,role,team,team_id\n1,ann@acme.example,admin,Ops,7\n2,bob@acme.example,admin,Sales,8\n")
-	table(1, "id,email,role\n2,ann@acme.example,owner\n").says(t, "t.csv:2", "the id is that of bob@acme.example")
-	table(1, "id,team,team_id\n2,Sales,7\n").says(t, "t.csv:2", `the id is that of team "Ops"`)
+	table(1, "id,email,role\n2,ann@acme.example,owner\n").wantFinding(t, "t.csv:2", "the id is that of bob@acme.example")
+	table(1, "id,team,team_id\n2,Sales,7\n").wantFinding(t, "t.csv:2", `the id is that of team "Ops"`)
 	wantRole("1", directory.RoleAdministrator)
 	wantRole("2", directory.RoleAdministrator)
 	s.wantTeam("acme", "Ops", "ann@acme.example member")
 
-	table(0, "id,role,team,team_role\n1,owner,Ops,admin\n2,,Ops,member\n2,,Ops,admin\n").want(t, "people", map[string]int{"completed": 2})
-	table(0, "id,role,team,team_role\n1,admin,Ops,member\n").want(t, "people", map[string]int{"unchanged": 1})
+	table(0, "id,role,team,team_role\n1,owner,Ops,admin\n2,,Ops,member\n2,,Ops,admin\n").wantCounts(t, "people", map[string]int{"completed": 2})
+	table(0, "id,role,team,team_role\n1,admin,Ops,member\n").wantCounts(t, "people", map[string]int{"unchanged": 1})
 	wantRole("1", directory.RoleOwner)
 	s.wantTeam("acme", "Ops", "ann@acme.example administrator", "bob@acme.example administrator")
 }
 
-func TestImport_teamAndGroupOfOneName(t *testing.T) {
+func TestImport_teamAndGroupWithSameName(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	table := []string{writeFile(t, "t.csv", "id,email,team,team_id\n1,ann@acme.example,Sales,70\n3,cy@acme.example,Sales,70\n"), "--organization", "acme"}
@@ -474,17 +474,17 @@ func TestImport_teamAndGroupOfOneName(t *testing.T) {
 		writeFile(t, "groups.json", savedGroups), writeFile(t, "users.json", savedUsers), "--organization", "acme",
 		"--scim-path", "/scim/v2", "--scim-token-file", writeFile(t, "token", "old-token-of-acme\n"),
 	}
-	s.imports(0, table...)
-	o, _ := s.imported("acme", "1")
-	byHand, _ := o.ByReferenceID(directory.OfTeam, "70")
-	s.imports(0, lists...).says(t, "groups.json:#1", "domicile team delete acme "+byHand)
-	s.imports(0, append(lists, table[0])...).says(t, "groups.json:#1", "two teams have this name")
+	s.runImport(0, table...)
+	o, _ := s.importedUser("acme", "1")
+	manualTeam, _ := o.ByReferenceID(directory.ReferenceTeam, "70")
+	s.runImport(0, lists...).wantFinding(t, "groups.json:#1", "domicile team delete acme "+manualTeam)
+	s.runImport(0, append(lists, table[0])...).wantFinding(t, "groups.json:#1", "two teams have this name")
 
-	s.run("team", "delete", "acme", byHand, "--yes")
-	s.imports(0, append(lists, table[0])...)
-	s.imports(0, table...).want(t, "people", map[string]int{"unchanged": 2})
+	s.run("team", "delete", "acme", manualTeam, "--yes")
+	s.runImport(0, append(lists, table[0])...)
+	s.runImport(0, table...).wantCounts(t, "people", map[string]int{"unchanged": 2})
 	identityProvider{s, "https://us.example.com/scim/v2", "old-token-of-acme"}.call(200, "PATCH", "/Groups/1",
-		fmt.Sprintf(patchOf, `{"op":"remove","path":"members[value eq \"1\"]"}`))
+		fmt.Sprintf(patchRequestFormat, `{"op":"remove","path":"members[value eq \"1\"]"}`))
 	s.wantTeam("acme", "Sales", "cy@acme.example member")
 }
 
@@ -492,15 +492,15 @@ func TestImport_usage(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta")
-	s.fails(2, "name the files", "import")
-	s.fails(2, "FIELD=HEADER", "import", "x.csv", "--column", "shoe=Size")
-	s.fails(2, "addresses of its own", "import", "--organization", "acme", "--scim-path", "/organizations/x")
-	s.fails(2, "SHA-256", "import", "--organization", "acme", "--scim-token-sha256", "$2b$10$abc")
-	s.fails(1, "give --organization", "import", writeFile(t, "users.csv", "email\nann@acme.example\n"))
+	s.expectError(2, "name the files", "import")
+	s.expectError(2, "FIELD=HEADER", "import", "x.csv", "--column", "shoe=Size")
+	s.expectError(2, "addresses of its own", "import", "--organization", "acme", "--scim-path", "/organizations/x")
+	s.expectError(2, "SHA-256", "import", "--organization", "acme", "--scim-token-sha256", "$2b$10$abc")
+	s.expectError(1, "give --organization", "import", writeFile(t, "users.csv", "email\nann@acme.example\n"))
 	hash := strings.Repeat("ab", 32)
-	s.imports(0, "--organization", "acme", "--scim-token-sha256", hash)
-	s.imports(1, "--organization", "beta", "--scim-token-sha256", hash).says(t, "--organization", "another organization has this token")
-	out := squeezed(s.run("import", writeFile(t, "users.csv", "email,shoe\nann@acme.example,44\n"), "--organization", "acme"))
+	s.runImport(0, "--organization", "acme", "--scim-token-sha256", hash)
+	s.runImport(1, "--organization", "beta", "--scim-token-sha256", hash).wantFinding(t, "--organization", "another organization has this token")
+	out := collapseSpaces(s.run("import", writeFile(t, "users.csv", "email,shoe\nann@acme.example,44\n"), "--organization", "acme"))
 	if !strings.Contains(out, "users.csv note columns that are not read: shoe") || !strings.Contains(out, "people 1 0 0") {
 		t.Errorf("the report is\n%s", out)
 	}

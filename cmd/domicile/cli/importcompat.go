@@ -16,24 +16,24 @@ var newImportField = regexp.MustCompile(`\.(ignore_names|email_unverified|provid
 
 const upgradeHint = "import again once all nodes of the region run this release"
 
-// rejectsNewField reports whether an error comes from a node of v0.13.
-func rejectsNewField(err error) bool {
-	refusal, ok := errors.AsType[*apiError](err)
-	return ok && refusal.Status == http.StatusBadRequest && newImportField.MatchString(refusal.Field)
+// isNewFieldError reports whether an error comes from a node of v0.13.
+func isNewFieldError(err error) bool {
+	apiErr, ok := errors.AsType[*apiError](err)
+	return ok && apiErr.Status == http.StatusBadRequest && newImportField.MatchString(apiErr.Field)
 }
 
 // postCompatible sends a part without the fields that v0.13 rejects. It refuses what would get more access without them.
 func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, error) {
 	if part.Organization.IgnoreNames {
 		part.Organization.IgnoreNames = false
-		if why, err := r.nameMatch(part.Organization); why != "" || err != nil {
-			return api.ImportOutcomes{Organization: refusedOutcome(why)}, err
+		if reason, err := r.checkNameMatch(part.Organization); reason != "" || err != nil {
+			return api.ImportOutcomes{Organization: rejectedOutcome(reason)}, err
 		}
 	}
 	people := part.People
 	part.People = nil
 	for _, person := range people {
-		if needsUpgrade(person) == "" {
+		if upgradeReason(person) == "" {
 			// A region with such a node has no unverified addresses, so there are none to verify.
 			person.EmailUnverified, person.KeepAttributes = nil, false
 			part.People = append(part.People, person)
@@ -44,15 +44,15 @@ func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, err
 		return out, err
 	}
 	for i, person := range people {
-		if why := needsUpgrade(person); why != "" {
-			out.People = slices.Insert(out.People, i, refusedOutcome(why+": "+upgradeHint))
+		if reason := upgradeReason(person); reason != "" {
+			out.People = slices.Insert(out.People, i, rejectedOutcome(reason+": "+upgradeHint))
 		}
 	}
 	return out, nil
 }
 
-// needsUpgrade returns why v0.13 cannot import a person safely, or "".
-func needsUpgrade(person api.ImportPerson) string {
+// upgradeReason returns why v0.13 cannot import a person safely, or "".
+func upgradeReason(person api.ImportPerson) string {
 	switch {
 	case person.EmailUnverified != nil && *person.EmailUnverified:
 		return "the address is unverified, which the region cannot record yet"
@@ -62,21 +62,21 @@ func needsUpgrade(person api.ImportPerson) string {
 	return ""
 }
 
-// nameMatch returns a refusal if the region would select an organization by its name, or if the caller cannot check that.
-func (r *importRun) nameMatch(named api.ImportOrganization) (why string, err error) {
-	out, err := r.post(api.ImportPart{DryRun: true, Organization: named})
+// checkNameMatch returns a refusal if the region would select an organization by its name, or if the caller cannot check that.
+func (r *importRun) checkNameMatch(org api.ImportOrganization) (reason string, err error) {
+	out, err := r.post(api.ImportPart{DryRun: true, Organization: org})
 	if err != nil || out.Organization.Outcome == api.ImportCreated || out.Organization.Outcome == api.ImportRefused {
 		return "", err
 	}
 	var found api.Organization
 	err = r.client.call(r.cmd.Context(), http.MethodGet, api.OrganizationsPath+"/"+out.Organization.ID, nil, &found)
 	switch {
-	case statusOf(err) == http.StatusForbidden:
+	case errorStatus(err) == http.StatusForbidden:
 		return "the region might match an organization by its name: give the key the right organizations:read, or " + upgradeHint, nil
 	case err != nil:
 		return "", err
-	case slices.Contains([]string{found.ID, found.Slug}, directory.Fold(named.KnownAs)),
-		found.ReferenceID != "" && slices.Contains([]string{named.ReferenceID, named.KnownAs}, found.ReferenceID):
+	case slices.Contains([]string{found.ID, found.Slug}, directory.Fold(org.KnownAs)),
+		found.ReferenceID != "" && slices.Contains([]string{org.ReferenceID, org.KnownAs}, found.ReferenceID):
 		return "", nil
 	}
 	return fmt.Sprintf("the region would match organization %s by its name: %s", found.Slug, upgradeHint), nil

@@ -39,7 +39,7 @@ func TestImport_previousReleaseGetsOnlyHarmlessRows(t *testing.T) {
 	s := newShell(t).withOldNode()
 	s.run("org", "create", "acme")
 	s.run("org", "create", "mallory", "--name", "Globex")
-	s.imports(0, writeFile(t, "t.csv", "organization_slug,scim_id,user_name,email_verified\nacme,s1,dee,true\n")).want(t, "people", map[string]int{"created": 1})
+	s.runImport(0, writeFile(t, "t.csv", "organization_slug,scim_id,user_name,email_verified\nacme,s1,dee,true\n")).wantCounts(t, "people", map[string]int{"created": 1})
 
 	realm := writeFile(t, "realm.json", `{"realm":"saas","identityProviders":[{"alias":"saml","providerId":"saml"}],"users":[
 		{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":false,"enabled":true},
@@ -48,12 +48,12 @@ func TestImport_previousReleaseGetsOnlyHarmlessRows(t *testing.T) {
 		{"id":"4","username":"hank","email":"hank@globex.example","emailVerified":true,"enabled":true}],
 		"organizations":[{"id":"o1","alias":"acme","members":[{"username":"ann"},{"username":"bob"},{"username":"cy"}]},
 			{"id":"o2","alias":"globex","members":[{"username":"hank"}]},{"id":"o3","alias":"beta"}]}`)
-	report := s.imports(1, realm)
-	report.want(t, "people", map[string]int{"created": 1, "refused": 3})
-	report.want(t, "organizations", map[string]int{"created": 1, "completed": 1, "refused": 1})
-	report.says(t, "realm.json:#1", "the address is unverified")
-	report.says(t, "realm.json:#3", "a code by email")
-	report.says(t, "realm.json", "organization mallory by its name")
-	s.user("acme", "bob@acme.example")
-	s.imports(1, realm).want(t, "people", map[string]int{"unchanged": 1, "refused": 3})
+	report := s.runImport(1, realm)
+	report.wantCounts(t, "people", map[string]int{"created": 1, "refused": 3})
+	report.wantCounts(t, "organizations", map[string]int{"created": 1, "completed": 1, "refused": 1})
+	report.wantFinding(t, "realm.json:#1", "the address is unverified")
+	report.wantFinding(t, "realm.json:#3", "a code by email")
+	report.wantFinding(t, "realm.json", "organization mallory by its name")
+	s.getUser("acme", "bob@acme.example")
+	s.runImport(1, realm).wantCounts(t, "people", map[string]int{"unchanged": 1, "refused": 3})
 }

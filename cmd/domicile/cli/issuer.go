@@ -20,7 +20,7 @@ type IssuerCheck struct {
 // NewIssuerCheck adds --check-nodes, and the flags that name a region, to a command.
 func NewIssuerCheck(cmd *cobra.Command) *IssuerCheck {
 	c := new(IssuerCheck)
-	c.flags(cmd)
+	c.addFlags(cmd)
 	cmd.Flags().BoolVar(&c.enabled, "check-nodes", false, "with --finish: refuse unless every running node presents a certificate of the newest CA (implied by --url and --dev)")
 	return c
 }
@@ -38,7 +38,7 @@ func (c *IssuerCheck) Run(cmd *cobra.Command, issuer string) error {
 		cmd.PrintErrln("The running nodes were not checked; one that still has its old certificate will be cut off. Add --check-nodes to check them.")
 		return nil
 	}
-	region, err := call(&c.target, cmd, api.Do.ListMembers, nil, nil)
+	region, err := callOperation(&c.target, cmd, api.Do.ListMembers, nil, nil)
 	if err != nil {
 		return fmt.Errorf("check the running nodes: %w", err)
 	}
@@ -62,7 +62,7 @@ func checkIssuers(members []api.Member, issuer string) error {
 		}
 	}
 	if len(problems) > 0 {
-		return fmt.Errorf("nothing was dropped, because not every node has a certificate of the newest CA %s: %s", issuer, visible(strings.Join(problems, "; ")))
+		return fmt.Errorf("nothing was dropped, because not every node has a certificate of the newest CA %s: %s", issuer, sanitize(strings.Join(problems, "; ")))
 	}
 	return nil
 }

@@ -12,15 +12,15 @@ func TestKey(t *testing.T) {
 	s.run("org", "create", "acme")
 	s.run("org", "create", "other")
 	var key, owned api.CreatedKey
-	s.json(&key, "key", "create", "--name", "Payroll", "--right", "people:read", "--right", "organizations:read", "--organization", "acme", "--expires-in", "90d")
+	s.runJSON(&key, "key", "create", "--name", "Payroll", "--right", "people:read", "--right", "organizations:read", "--organization", "acme", "--expires-in", "90d")
 	file := writeFile(t, "key", string(key.Secret)+"\n") // takes the place of the operator's token
-	if out, complaint, code := s.bare("", "user", "list", "acme", "--url", s.url, "--token-file", file); code != 0 {
-		t.Errorf("with the key: exit %d: %s%s", code, out, complaint)
+	if out, stderr, code := s.runRaw("", "user", "list", "acme", "--url", s.url, "--token-file", file); code != 0 {
+		t.Errorf("with the key: exit %d: %s%s", code, out, stderr)
 	}
-	if _, complaint, code := s.bare("", "key", "list", "--url", s.url, "--token-file", file); code != 1 || !strings.Contains(complaint, "limited to some organizations") {
-		t.Errorf("what the key may not: exit %d: %s", code, complaint)
+	if _, stderr, code := s.runRaw("", "key", "list", "--url", s.url, "--token-file", file); code != 1 || !strings.Contains(stderr, "limited to some organizations") {
+		t.Errorf("what the key may not: exit %d: %s", code, stderr)
 	}
-	s.json(&owned, "key", "create", "--of", "acme", "--name", "HR", "--right", "people:write")
+	s.runJSON(&owned, "key", "create", "--of", "acme", "--name", "HR", "--right", "people:write")
 	if list := s.run("key", "list"); !strings.Contains(list, "Payroll") || strings.Contains(list, "HR") || strings.Contains(list, string(key.Secret)) {
 		t.Errorf("keys of the region:\n%s", list)
 	}
@@ -28,17 +28,17 @@ func TestKey(t *testing.T) {
 		t.Errorf("keys of acme:\n%s", list)
 	}
 	s.run("key", "revoke", key.ID, "--yes")
-	s.fails(1, "there is no key", "key", "revoke", owned.ID, "--yes")
+	s.expectError(1, "there is no key", "key", "revoke", owned.ID, "--yes")
 	s.run("key", "revoke", owned.ID, "--of", "acme", "--yes")
-	s.fails(2, "right", "key", "create", "--name", "x")
+	s.expectError(2, "right", "key", "create", "--name", "x")
 }
 
-func TestKey_revokeShowsWhatItCreated(t *testing.T) {
+func TestKey_revokeListsDescendants(t *testing.T) {
 	s := newShell(t)
 	var first api.CreatedKey
-	s.json(&first, "key", "create", "--name", "First", "--right", "keys:write")
+	s.runJSON(&first, "key", "create", "--name", "First", "--right", "keys:write")
 	program := *s
-	program.file = writeFile(t, "key", string(first.Secret))
+	program.tokenFile = writeFile(t, "key", string(first.Secret))
 	program.run("key", "create", "--name", "Second", "--right", "keys:read")
 	if out := s.run("key", "descendants", first.ID); !strings.Contains(out, "Second") {
 		t.Errorf("descendants:\n%s", out)
@@ -50,7 +50,7 @@ func TestKey_revokeShowsWhatItCreated(t *testing.T) {
 		Message string
 		api.KeyDescendants
 	}
-	if s.json(&revoked, "key", "revoke", first.ID, "--cascade", "--yes"); revoked.Message == "" || len(revoked.Descendants) != 1 {
+	if s.runJSON(&revoked, "key", "revoke", first.ID, "--cascade", "--yes"); revoked.Message == "" || len(revoked.Descendants) != 1 {
 		t.Errorf("revoke --cascade: %+v", revoked)
 	}
 	if out := s.run("key", "list"); !strings.Contains(out, "No keys.") {
@@ -61,12 +61,12 @@ func TestKey_revokeShowsWhatItCreated(t *testing.T) {
 func TestSetupLink(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	made := s.run("setup-link", "create", "acme", "--step", "sign-in", "--name", "it@acme.example", "--return-url", "https://product.example/")
-	if !strings.Contains(made, "https://us.example.com/enter/dom_us_link_") {
-		t.Errorf("made\n%s", made)
+	created := s.run("setup-link", "create", "acme", "--step", "sign-in", "--name", "it@acme.example", "--return-url", "https://product.example/")
+	if !strings.Contains(created, "https://us.example.com/enter/dom_us_link_") {
+		t.Errorf("made\n%s", created)
 	}
 	var links []api.SetupLink
-	if s.json(&links, "setup-link", "list", "acme"); len(links) != 1 || links[0].Name != "it@acme.example" {
+	if s.runJSON(&links, "setup-link", "list", "acme"); len(links) != 1 || links[0].Name != "it@acme.example" {
 		t.Fatalf("links %+v", links)
 	}
 	s.run("setup-link", "revoke", "acme", links[0].ID, "--yes")

@@ -18,25 +18,25 @@ import (
 	"domicile/internal/seal"
 )
 
-// kubernetes is the small client of the Kubernetes API that the Helm chart's Jobs use from inside a pod.
-type kubernetes struct {
+// kubernetesClient is the small client of the Kubernetes API that the Helm chart's Jobs use from inside a pod.
+type kubernetesClient struct {
 	api       *client
 	namespace string
 }
 
-func serviceAccountFlag(cmd *cobra.Command, account *string) {
+func addServiceAccountFlag(cmd *cobra.Command, account *string) {
 	cmd.Flags().StringVar(account, "service-account", "/var/run/secrets/kubernetes.io/serviceaccount", "`directory` with the pod's token, ca.crt and namespace")
 }
 
-// openKubernetes reads the service account in a directory. Outside of a pod, it returns the usage error notInPod.
-func openKubernetes(account, notInPod string) (*kubernetes, error) {
+// newKubernetesClient reads the service account in a directory. Outside of a pod, it returns the usage error notInPod.
+func newKubernetesClient(accountDir, notInPod string) (*kubernetesClient, error) {
 	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
 		return nil, Usagef("%s", notInPod)
 	}
 	files := make(map[string]string)
 	for _, file := range []string{"token", "ca.crt", "namespace"} {
-		content, err := os.ReadFile(filepath.Join(account, file))
+		content, err := os.ReadFile(filepath.Join(accountDir, file))
 		if err != nil {
 			return nil, fmt.Errorf("read the service account: %w", err)
 		}
@@ -44,19 +44,19 @@ func openKubernetes(account, notInPod string) (*kubernetes, error) {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(files["ca.crt"])) {
-		return nil, fmt.Errorf("read the service account: ca.crt in %s holds no certificate", account)
+		return nil, fmt.Errorf("read the service account: ca.crt in %s holds no certificate", accountDir)
 	}
 	c := newClient("https://"+net.JoinHostPort(host, port), seal.NewSecret(files["token"]))
 	c.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
-	return &kubernetes{api: c, namespace: files["namespace"]}, nil
+	return &kubernetesClient{api: c, namespace: files["namespace"]}, nil
 }
 
-func (k *kubernetes) claimPath(name string) string {
+func (k *kubernetesClient) claimPath(name string) string {
 	return "/api/v1/namespaces/" + k.namespace + "/persistentvolumeclaims/" + name
 }
 
-func (k *kubernetes) call(ctx context.Context, method, path string, patch, out any) (found bool, err error) {
-	req, err := k.api.request(ctx, method, path, patch)
+func (k *kubernetesClient) call(ctx context.Context, method, path string, patch, out any) (found bool, err error) {
+	req, err := k.api.newRequest(ctx, method, path, patch)
 	if err != nil {
 		return false, err
 	}
@@ -68,14 +68,14 @@ func (k *kubernetes) call(ctx context.Context, method, path string, patch, out a
 		return false, err
 	}
 	defer resp.Body.Close()
-	body := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer))
+	body := json.NewDecoder(io.LimitReader(resp.Body, maxResponseSize))
 	switch {
 	case resp.StatusCode == http.StatusNotFound:
 		return false, nil
 	case resp.StatusCode >= http.StatusMultipleChoices:
-		var refusal struct{ Message string }
-		_ = body.Decode(&refusal) // Without a message, the status is enough.
-		return false, fmt.Errorf("%s %s: Kubernetes returned %s: %s", method, path, resp.Status, visible(refusal.Message))
+		var status struct{ Message string }
+		_ = body.Decode(&status) // Without a message, the status is enough.
+		return false, fmt.Errorf("%s %s: Kubernetes returned %s: %s", method, path, resp.Status, sanitize(status.Message))
 	}
 	if err := body.Decode(out); err != nil {
 		return false, fmt.Errorf("decode the response from Kubernetes: %w", err)

@@ -11,30 +11,30 @@ import (
 	"domicile/internal/api"
 )
 
-// logOf is list for a log: it limits the number of rows by default, and can write CSV.
-func logOf[In, Out, T any](n noun[T], o api.Operation[In, Out], short string) *cobra.Command {
+// newLogListCommand is list for a log: it limits the number of rows by default, and can write CSV.
+func newLogListCommand[In, Out, T any](n resource[T], o api.Operation[In, Out], short string) *cobra.Command {
 	var limit *int
 	var csv *bool
-	cmd := commandFor("list", o.Row, short, func(cmd *cobra.Command, args []string, in any) error {
+	cmd := newOperationCommand("list", o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
 		query := in.(url.Values)
 		switch {
 		case *limit < 0:
 			return Usagef("--limit must be a positive number, or 0 for all")
 		case !*csv:
-			return n.list(cmd, o.Row, args, query, *limit)
+			return n.list(cmd, o.Spec, args, query, *limit)
 		case cmd.Flags().Changed("limit") || n.target.IsJSON():
 			return Usagef("--csv writes all rows, and nothing but CSV: leave out --limit and --output")
 		}
-		return n.target.save(cmd, o.Row, args, query)
+		return n.target.writeCSV(cmd, o.Spec, args, query)
 	})
 	limit = cmd.Flags().Int("limit", 50, "how many rows; 0: all")
 	csv = cmd.Flags().Bool("csv", false, "write all rows as CSV, for a spreadsheet")
 	return cmd
 }
 
-// save writes the rows that match a query as CSV.
-func (t *target) save(cmd *cobra.Command, o api.Row, args []string, query url.Values) error {
-	c, path, err := t.find(cmd, o, args)
+// writeCSV writes the rows that match a query as CSV.
+func (t *target) writeCSV(cmd *cobra.Command, o api.Spec, args []string, query url.Values) error {
+	c, path, err := t.resolvePath(cmd, o, args)
 	if err != nil {
 		return err
 	}
@@ -51,8 +51,8 @@ func (t *target) save(cmd *cobra.Command, o api.Row, args []string, query url.Va
 
 func newAuditCommand() *cobra.Command {
 	t := new(target)
-	n := noun[api.AuditRow]{
-		target: t, none: "Nothing.", columns: "AT at, ACTOR actor, EVENT event, SUBJECT subject, DETAIL detail, BY actor_name, ABOUT subject_name, CHANGES",
+	n := resource[api.AuditRow]{
+		target: t, emptyText: "Nothing.", columns: "AT at, ACTOR actor, EVENT event, SUBJECT subject, DETAIL detail, BY actor_name, ABOUT subject_name, CHANGES",
 		computed: map[string]func(*api.AuditRow) string{"CHANGES": func(r *api.AuditRow) string {
 			changes := make([]string, len(r.Changes))
 			for i, change := range r.Changes {
@@ -61,9 +61,9 @@ func newAuditCommand() *cobra.Command {
 			return orDash(strings.Join(changes, "; "))
 		}},
 	}
-	list := logOf(n, api.Do.ListAudit, "List the audit log, newest first")
-	list.Use, list.Args = "list [ORGANIZATION]", Arguments(cobra.MaximumNArgs(1))
+	list := newLogListCommand(n, api.Do.ListAudit, "List the audit log, newest first")
+	list.Use, list.Args = "list [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
 	list.Long = "List the audit log of an organization, newest first; without one that of the region itself."
 	list.Example = "domicile audit list acme --user ann --since 2030-01-30 --until 2030-01-31\ndomicile audit list acme --csv > audit.csv"
-	return group("audit", "The audit log of an organization or of the region", t, list, newAuditExportCommand(t), newAuditVerifyCommand(t))
+	return newCommandGroup("audit", "The audit log of an organization or of the region", t, list, newAuditExportCommand(t), newAuditVerifyCommand(t))
 }

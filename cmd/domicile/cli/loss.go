@@ -13,105 +13,105 @@ import (
 
 func newLossCommand() *cobra.Command {
 	t := new(target)
-	n := noun[api.Loss]{
-		target: t, none: "Nothing was taken away in 30 days.",
+	n := resource[api.Loss]{
+		target: t, emptyText: "Nothing was taken away in 30 days.",
 		columns: "ID id, BEGUN begun_at, PEOPLE people, PLACES memberships, MUCH much, RESTORED restored, BY actor, LAST last_at, MOSTLY why",
 	}
-	return group("loss", "What was taken away from people, and what was restored", t,
-		list(n, "list", api.Do.ListLosses, "List losses, the last first"), newLossGetCommand(t), newLossRestoreCommand(t), newLossEndCommand(t))
+	return newCommandGroup("loss", "What was taken away from people, and what was restored", t,
+		newListCommand(n, "list", api.Do.ListLosses, "List losses, the last first"), newLossGetCommand(t), newLossRestoreCommand(t), newLossEndCommand(t))
 }
 
 func newLossGetCommand(t *target) *cobra.Command {
-	o := api.Do.GetLoss.Row
-	return commandFor("get", o, "Show who lost what, when, by whom and why", func(cmd *cobra.Command, args []string, _ any) error {
-		c, path, err := t.find(cmd, o, args)
+	o := api.Do.GetLoss.Spec
+	return newOperationCommand("get", o, "Show who lost what, when, by whom and why", func(cmd *cobra.Command, args []string, _ any) error {
+		c, path, err := t.resolvePath(cmd, o, args)
 		if err != nil {
 			return err
 		}
-		all, err := every[api.LossOfUser](cmd.Context(), c, path, "users", nil, 0)
+		all, err := listAll[api.LossOfUser](cmd.Context(), c, path, "users", nil, 0)
 		if err != nil {
 			return err
 		}
-		return t.print(cmd.OutOrStdout(), all, lost(all))
+		return t.print(cmd.OutOrStdout(), all, lostAccessTable(all))
 	})
 }
 
-// lost has a row for each thing that somebody lost.
-func lost(people []api.LossOfUser) table {
-	shown := table{headers: []string{"USER", "NOW", "LOST", "AT", "WHY", "BY", "REQUEST", "ID"}, none: "Nobody of them is there any more."}
-	for _, user := range people {
-		for _, thing := range user.Lost {
+// lostAccessTable has a row for each thing that somebody lost.
+func lostAccessTable(users []api.LossOfUser) table {
+	tbl := table{headers: []string{"USER", "NOW", "LOST", "AT", "WHY", "BY", "REQUEST", "ID"}, emptyText: "Nobody of them is there any more."}
+	for _, user := range users {
+		for _, item := range user.Lost {
 			at := ""
-			if thing.At != nil {
-				at = second(*thing.At)
+			if item.At != nil {
+				at = formatTimeWithSeconds(*item.At)
 			}
-			shown.rows = append(shown.rows, []string{user.UserName, user.State, lostThing(&thing), at, thing.Why, thing.Actor, thing.Request, user.ID})
+			tbl.rows = append(tbl.rows, []string{user.UserName, user.State, describeLostAccess(&item), at, item.Why, item.Actor, item.Request, user.ID})
 		}
 	}
-	return shown
+	return tbl
 }
 
-// lostThing names what somebody lost, and says whether it is back.
-func lostThing(thing *api.LostThing) string {
-	words := "account"
-	switch thing.What {
+// describeLostAccess names what somebody lost, and says whether it is back.
+func describeLostAccess(item *api.LostThing) string {
+	desc := "account"
+	switch item.What {
 	case "group":
-		words = "group " + cmp.Or(thing.Name, "that is forgotten")
+		desc = "group " + cmp.Or(item.Name, "that is forgotten")
 	case "team":
-		words = "team " + thing.Name
-		if thing.Role != "member" {
-			words += ", as " + thing.Role
+		desc = "team " + item.Name
+		if item.Role != "member" {
+			desc += ", as " + item.Role
 		}
 	case "role":
-		words = "role " + thing.Role
+		desc = "role " + item.Role
 	}
-	if thing.Now != "lost" {
-		words += " (" + thing.Now + ")"
+	if item.Now != "lost" {
+		desc += " (" + item.Now + ")"
 	}
-	return words
+	return desc
 }
 
 func newLossRestoreCommand(t *target) *cobra.Command {
-	n := noun[api.LossRestored]{target: t}
+	n := resource[api.LossRestored]{target: t}
 	cmd := &cobra.Command{
 		Use: "restore ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]", Short: "Give people back what they lost: all of them, or those named",
 		Long: "Places in groups stand beside what the identity provider says until it adds the person again, or until loss end. Teams and\n" +
 			"roles that went without that are given by hand. Nobody is reactivated; deleted people come back with domicile user restore.",
 		Example: "domicile loss restore acme 4711 ada@acme.example\ndomicile loss restore acme 4711 --group IT --since '2026-12-22 20:14:03Z'",
-		Args:    Arguments(cobra.MinimumNArgs(2)),
+		Args:    ValidateArgs(cobra.MinimumNArgs(2)),
 	}
 	people := cmd.Flags().StringArray("person", nil, "only this person, by id, name or e-mail address; may be repeated")
 	groups := cmd.Flags().StringArray("group", nil, "only what was lost through this group, by id or name; may be repeated")
 	since := cmd.Flags().String("since", "", "only what was lost from this day or time on, as loss get shows it")
 	until := cmd.Flags().String("until", "", "only what was lost up to the end of this day, or up to this time")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		ids, err := t.users(cmd, args[0], append(args[2:], *people...)...)
+		ids, err := t.resolveUsers(cmd, args[0], append(args[2:], *people...)...)
 		if err != nil {
 			return err
 		}
 		body := api.LossRestoration{Users: ids, Groups: append([]string{}, *groups...)}
-		if body.Since, err = momentOf("since", *since, text.Since); err != nil {
+		if body.Since, err = parseTimeFlag("since", *since, text.ParseSince); err != nil {
 			return err
 		}
-		if body.Until, err = momentOf("until", *until, text.Until); err != nil {
+		if body.Until, err = parseTimeFlag("until", *until, text.ParseUntil); err != nil {
 			return err
 		}
-		return n.show(cmd, api.Do.RestoreLoss.Row, args[:2], body)
+		return n.show(cmd, api.Do.RestoreLoss.Spec, args[:2], body)
 	}
 	return cmd
 }
 
-// momentOf parses the start of a period, or its last moment: a day, or a time as tables show it.
-func momentOf(flag, typed string, read func(string) (string, error)) (*time.Time, error) {
-	given, err := read(typed)
+// parseTimeFlag parses the start of a period, or its last moment: a day, or a time as tables show it.
+func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (*time.Time, error) {
+	normalized, err := normalize(value)
 	if err != nil {
 		return nil, Usagef("--%s: %s", flag, err)
 	}
-	at, err := time.Parse(time.RFC3339, given)
+	at, err := time.Parse(time.RFC3339, normalized)
 	if err != nil { // nothing was given
 		return nil, nil
 	}
-	if _, err := text.Day(typed); flag == "until" && err == nil {
+	if _, err := text.ParseDate(value); flag == "until" && err == nil {
 		at = at.Add(-time.Microsecond) // the end of that day is the next one
 	} else if flag == "until" && at.Nanosecond() == 0 {
 		at = at.Add(time.Second - time.Microsecond) // tables show no parts of a second
@@ -122,9 +122,9 @@ func momentOf(flag, typed string, read func(string) (string, error)) (*time.Time
 func newLossEndCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use: "end ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]", Short: "Take away again what was restored of a loss: from everybody, or from the people named",
-		Args: Arguments(cobra.MinimumNArgs(2)),
+		Args: ValidateArgs(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ids, err := t.users(cmd, args[0], args[2:]...)
+			ids, err := t.resolveUsers(cmd, args[0], args[2:]...)
 			if err != nil {
 				return err
 			}
@@ -132,11 +132,11 @@ func newLossEndCommand(t *target) *cobra.Command {
 				ids = []string{""} // everybody
 			}
 			for _, id := range ids {
-				if _, err := call(t, cmd, api.Do.EndLossRestoration, args[:2], url.Values{"user": {id}}); err != nil {
+				if _, err := callOperation(t, cmd, api.Do.EndLossRestoration, args[:2], url.Values{"user": {id}}); err != nil {
 					return err
 				}
 			}
-			return t.Done(cmd.OutOrStdout(), "What was restored from loss %s has ended.", args[1])
+			return t.PrintResult(cmd.OutOrStdout(), "What was restored from loss %s has ended.", args[1])
 		},
 	}
 }

@@ -13,22 +13,22 @@ import (
 )
 
 // A renamed group costs its people their team: the commands say why, and give a part back.
-func TestField_typed04_commands(t *testing.T) {
-	s := newGroups(t, "site-a")
+func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
+	s := newShellWithGroups(t, "site-a")
 	var org api.Organization
-	s.json(&org, "org", "get", "acme")
+	s.runJSON(&org, "org", "get", "acme")
 	id, update := directory.OrganizationID(org.ID), &command.UpdateGroup{ID: "id of site-a", Mode: command.MembersDelta}
 	for i := range 3 {
 		name := fmt.Sprintf("p%d@acme.example", i)
 		user := directory.ResourceID(fmt.Sprint("person-", i))
 		update.Add = append(update.Add, user)
-		s.ledger.Must(id, &command.CreateUser{ID: user, Source: directory.SourceSCIM, UserFields: command.UserFields{
+		s.ledger.MustApply(id, &command.CreateUser{ID: user, Source: directory.SourceSCIM, UserFields: command.UserFields{
 			Active: true, UserName: name, UserNameKey: name, Emails: []string{name}, Attributes: "{}",
 		}})
 	}
-	s.ledger.Must(id, update)
+	s.ledger.MustApply(id, update)
 	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", `{"auto":{"filter":["site-*"]}}`), "--yes")
-	s.ledger.Must(id, &command.UpdateGroup{ID: "id of site-a", Mode: command.MembersDelta, Fields: &command.GroupFields{
+	s.ledger.MustApply(id, &command.UpdateGroup{ID: "id of site-a", Mode: command.MembersDelta, Fields: &command.GroupFields{
 		DisplayName: "Standort A", DisplayNameKey: "standort a", ExternalID: "site-a",
 	}})
 	for _, name := range []string{"Standort A", "site-a"} {
@@ -37,7 +37,7 @@ func TestField_typed04_commands(t *testing.T) {
 		}
 	}
 	var losses []api.Loss
-	if s.json(&losses, "loss", "list", "acme"); len(losses) != 1 || losses[0].People != 3 {
+	if s.runJSON(&losses, "loss", "list", "acme"); len(losses) != 1 || losses[0].People != 3 {
 		t.Fatalf("losses: %+v", losses)
 	}
 	loss := losses[0].ID
@@ -47,13 +47,13 @@ func TestField_typed04_commands(t *testing.T) {
 	if out := s.run("loss", "get", "acme", loss); strings.Count(out, "the group site-a was renamed to Standort A, which the filter site-* excludes") != 3 {
 		t.Errorf("loss get says\n%s", out)
 	}
-	s.fails(2, `--since: "yesterday" is no time`, "loss", "restore", "acme", loss, "--since", "yesterday")
-	s.fails(1, "nobody lost anything through a group", "loss", "restore", "acme", loss, "--group", "site-b")
+	s.expectError(2, `--since: "yesterday" is no time`, "loss", "restore", "acme", loss, "--since", "yesterday")
+	s.expectError(1, "nobody lost anything through a group", "loss", "restore", "acme", loss, "--group", "site-b")
 	s.run("loss", "restore", "acme", loss, "--until", "2001-01-01 00:00:00Z")
 	s.run("loss", "restore", "acme", loss, "--until", "1 Jan 2001")
 	s.run("loss", "restore", "acme", loss, "--person", "p1@acme.example", "--group", "site-a")
 	var people []api.LossOfUser
-	s.json(&people, "loss", "get", "acme", loss)
+	s.runJSON(&people, "loss", "get", "acme", loss)
 	for i, want := range []string{"lost", "restored", "lost"} {
 		if got := people[i].Lost[0].Now; got != want {
 			t.Errorf("the team of %s is %s, want %s", people[i].UserName, got, want)
@@ -65,16 +65,16 @@ func TestField_typed04_commands(t *testing.T) {
 }
 
 // A rule about a group that was deleted has its name, and one command lets another one of that name take its place.
-func TestField_typed04_takeOver(t *testing.T) {
-	s := newGroups(t, "IT")
+func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
+	s := newShellWithGroups(t, "IT")
 	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"IT","role":"administrator"}]}}`), "--yes")
 	var org api.Organization
-	s.json(&org, "org", "get", "acme")
-	s.ledger.Must(directory.OrganizationID(org.ID), &command.DeleteGroup{ID: "id of IT"})
+	s.runJSON(&org, "org", "get", "acme")
+	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.DeleteGroup{ID: "id of IT"})
 	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "IT (was deleted) → administrator") {
 		t.Errorf("the rules are\n%s", out)
 	}
-	s.ledger.Must(directory.OrganizationID(org.ID), &command.CreateGroup{ID: "another", Source: directory.SourceSCIM, GroupFields: command.GroupFields{
+	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.CreateGroup{ID: "another", Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 		DisplayName: "IT", DisplayNameKey: "it",
 	}})
 	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "another group has the name now") {
@@ -86,12 +86,12 @@ func TestField_typed04_takeOver(t *testing.T) {
 }
 
 // In an exported file people edit the name, so the id beside it must not win.
-func TestField_typed03_editedFile(t *testing.T) {
-	s := newGroups(t, "Interns", "Admins")
+func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
+	s := newShellWithGroups(t, "Interns", "Admins")
 	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"Interns","role":"administrator"}]}}`), "--yes")
 	exported := s.run("mapping", "export", "acme")
 	edited := strings.Replace(exported, `"Interns"`, `"Admins"`, 1)
-	s.fails(1, `is called "Interns", and "Admins" stands beside it`, "mapping", "apply", "acme", writeFile(t, "rules.json", edited), "--yes")
+	s.expectError(1, `is called "Interns", and "Admins" stands beside it`, "mapping", "apply", "acme", writeFile(t, "rules.json", edited), "--yes")
 	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", strings.Replace(edited, `"id of Interns"`, `"Admins"`, 1)), "--yes")
 	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "Admins → administrator") {
 		t.Errorf("the rules are\n%s", out)
@@ -99,20 +99,20 @@ func TestField_typed03_editedFile(t *testing.T) {
 }
 
 // A period is given as everywhere else: by days, or by times as tables show them.
-func TestField_typed02_periodOfALoss(t *testing.T) {
-	for typed, want := range map[string][2]string{
+func TestLossRestore_parsesSinceAndUntil(t *testing.T) {
+	for input, want := range map[string][2]string{
 		"2030-01-31 12:00:03Z":      {"2030-01-31T12:00:03Z", "2030-01-31T12:00:03.999999Z"},
 		"2030-01-31 12:00Z":         {"2030-01-31T12:00:00Z", "2030-01-31T12:00:00.999999Z"},
 		"2030-01-31T12:00:03+02:00": {"2030-01-31T10:00:03Z", "2030-01-31T10:00:03.999999Z"},
 		"31.01.2030":                {"2030-01-31T00:00:00Z", "2030-01-31T23:59:59.999999Z"},
 	} {
-		since, err := momentOf("since", typed, text.Since)
+		since, err := parseTimeFlag("since", input, text.ParseSince)
 		if err != nil || since.Format(time.RFC3339Nano) != want[0] {
-			t.Errorf("since %s is %v, %v; want %s", typed, since, err, want[0])
+			t.Errorf("since %s is %v, %v; want %s", input, since, err, want[0])
 		}
-		until, err := momentOf("until", typed, text.Until)
+		until, err := parseTimeFlag("until", input, text.ParseUntil)
 		if err != nil || until.Format(time.RFC3339Nano) != want[1] {
-			t.Errorf("until %s is %v, %v; want %s", typed, until, err, want[1])
+			t.Errorf("until %s is %v, %v; want %s", input, until, err, want[1])
 		}
 	}
 }

@@ -16,21 +16,21 @@ import (
 	"domicile/internal/api"
 )
 
-// newGroups is a shell with an organization and groups of the identity provider's.
-func newGroups(t *testing.T, names ...string) *shell {
+// newShellWithGroups is a shell with an organization and groups of the identity provider's.
+func newShellWithGroups(t *testing.T, names ...string) *shell {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	for _, name := range names {
-		s.makeGroup("acme", name)
+		s.createGroup("acme", name)
 	}
 	return s
 }
 
-func (s *shell) makeGroup(organization, name string) {
+func (s *shell) createGroup(organization, name string) {
 	s.t.Helper()
 	var org api.Organization
-	s.json(&org, "org", "get", organization)
-	s.ledger.Must(directory.OrganizationID(org.ID), &command.CreateGroup{ID: directory.ResourceID("id of " + name), Source: directory.SourceSCIM, GroupFields: command.GroupFields{
+	s.runJSON(&org, "org", "get", organization)
+	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.CreateGroup{ID: directory.ResourceID("id of " + name), Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 		DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
 	}})
 }
@@ -38,12 +38,12 @@ func (s *shell) makeGroup(organization, name string) {
 // Rules come from files as editors save them. Errors name the file or the name in it, before anything changes.
 func TestMapping_files(t *testing.T) {
 	const good = `{"mode":"auto","auto":{"roles":[{"group":"küche & \"Bar\"","role":"administrator"}]}}`
-	s := newGroups(t, `Küche & "Bar"`)
-	wide := []byte{0xff, 0xfe}
+	s := newShellWithGroups(t, `Küche & "Bar"`)
+	utf16LE := []byte{0xff, 0xfe}
 	for _, unit := range utf16.Encode([]rune(good)) {
-		wide = append(wide, byte(unit), byte(unit>>8))
+		utf16LE = append(utf16LE, byte(unit), byte(unit>>8))
 	}
-	for _, text := range []string{good, "\ufeff" + good, string(wide), good + "\r\n"} {
+	for _, text := range []string{good, "\ufeff" + good, string(utf16LE), good + "\r\n"} {
 		if out := s.run("mapping", "apply", "acme", writeFile(t, "rules.json", text), "--yes"); !strings.Contains(out, `Küche & "Bar" → administrator`) {
 			t.Errorf("%q leads to\n%s", text, out)
 		}
@@ -53,10 +53,10 @@ func TestMapping_files(t *testing.T) {
 		t.Errorf("what is said twice counts twice:\n%s", out)
 	}
 	var before []api.Access
-	if s.json(&before, "mapping", "history", "acme"); len(before) != 1 {
+	if s.runJSON(&before, "mapping", "history", "acme"); len(before) != 1 {
 		t.Errorf("the same rules again and again leave %d versions", len(before))
 	}
-	for text, complaint := range map[string]string{
+	for text, wantErr := range map[string]string{
 		"":                                    "is empty",
 		" \n":                                 "is empty",
 		`{"mode":`:                            "ends in the middle",
@@ -71,30 +71,30 @@ func TestMapping_files(t *testing.T) {
 		`{"mode":"manual","manual":{"teams":[{"group":"id of Küche & \"Bar\"","team":"Süd"}]}}`: `there is no team that was made by hand "Süd"`,
 	} {
 		for _, verb := range []string{"preview", "apply"} {
-			s.fails(1, complaint, "mapping", verb, "acme", writeFile(t, "rules.json", text))
+			s.expectError(1, wantErr, "mapping", verb, "acme", writeFile(t, "rules.json", text))
 		}
 	}
 }
 
 // If the preview is out of date when the user confirms, they see the current one and are asked again.
-func TestMapping_outdated(t *testing.T) {
-	s := newGroups(t, "Sales")
+func TestMapping_promptsAgainAfterStalePreview(t *testing.T) {
+	s := newShellWithGroups(t, "Sales")
 	person, shell := newTerminal(t)
 	root := New("test")
-	root.SetArgs([]string{"mapping", "apply", "acme", writeFile(t, "rules.json", `{"mode":"manual"}`), "--url", s.url, "--token-file", s.file})
+	root.SetArgs([]string{"mapping", "apply", "acme", writeFile(t, "rules.json", `{"mode":"manual"}`), "--url", s.url, "--token-file", s.tokenFile})
 	root.SetIn(shell)
 	root.SetOut(io.Discard)
 	root.SetErr(shell)
 	done := make(chan error, 1)
 	go func() { done <- root.ExecuteContext(t.Context()) }()
 	terminal := bufio.NewReader(person)
-	for _, look := range []struct{ shown, hidden, meanwhile string }{{"Sales", "Design", "Design"}, {"Design", "Staff", ""}} {
-		said, err := terminal.ReadString('?')
-		if err != nil || !strings.Contains(said, look.shown) || strings.Contains(said, look.hidden) {
-			t.Fatalf("%v: shown\n%s", err, said)
+	for _, step := range []struct{ want, notWant, newGroup string }{{"Sales", "Design", "Design"}, {"Design", "Staff", ""}} {
+		prompt, err := terminal.ReadString('?')
+		if err != nil || !strings.Contains(prompt, step.want) || strings.Contains(prompt, step.notWant) {
+			t.Fatalf("%v: shown\n%s", err, prompt)
 		}
-		if look.meanwhile != "" {
-			s.makeGroup("acme", look.meanwhile)
+		if step.newGroup != "" {
+			s.createGroup("acme", step.newGroup)
 		}
 		if _, err := io.WriteString(person, "yes\n"); err != nil {
 			t.Fatal(err)
@@ -109,52 +109,52 @@ func TestMapping_outdated(t *testing.T) {
 }
 
 // Without a confirmation, the current preview is shown with the refusal.
-func TestMapping_outdatedUnasked(t *testing.T) {
-	s := newGroups(t, "Sales")
+func TestMapping_failsOnStalePreviewWithoutPrompt(t *testing.T) {
+	s := newShellWithGroups(t, "Sales")
 	region, err := url.Parse(s.url)
 	if err != nil {
 		t.Fatal(err)
 	}
 	proxy := httputil.NewSingleHostReverseProxy(region)
-	late := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPut {
-			s.makeGroup("acme", "Design")
+			s.createGroup("acme", "Design")
 		}
 		proxy.ServeHTTP(w, r)
 	}))
-	defer late.Close()
-	out, complaint, code := s.bare("", "mapping", "apply", "acme", writeFile(t, "rules.json", `{"mode":"manual"}`), "--yes", "--url", late.URL, "--token-file", s.file)
-	if code != 1 || !strings.Contains(complaint, "groups or mappings have changed since the preview") || !strings.Contains(squeezed(out), "team Design +0 −0, gone") {
-		t.Errorf("exit %d: %s\n%s", code, complaint, out)
+	defer server.Close()
+	out, stderr, code := s.runRaw("", "mapping", "apply", "acme", writeFile(t, "rules.json", `{"mode":"manual"}`), "--yes", "--url", server.URL, "--token-file", s.tokenFile)
+	if code != 1 || !strings.Contains(stderr, "groups or mappings have changed since the preview") || !strings.Contains(collapseSpaces(out), "team Design +0 −0, gone") {
+		t.Errorf("exit %d: %s\n%s", code, stderr, out)
 	}
 }
 
 // People who are here by hand already are handed over with the change, and the preview says what that gives them.
-func TestMapping_converts(t *testing.T) {
+func TestMapping_convertsExistingUsers(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var org api.Organization
-	s.json(&org, "org", "get", "acme")
+	s.runJSON(&org, "org", "get", "acme")
 	acme := directory.OrganizationID(org.ID)
-	s.ledger.Must(acme, &command.CreateUser{ID: "dan", Source: directory.SourceJIT, UserFields: command.UserFields{
+	s.ledger.MustApply(acme, &command.CreateUser{ID: "dan", Source: directory.SourceJIT, UserFields: command.UserFields{
 		Active: true, UserName: "Dan", UserNameKey: "dan", Attributes: "{}",
 	}})
-	s.ledger.Must(acme, &command.CreateGroup{ID: "sales", Source: directory.SourceSCIM, Members: []directory.ResourceID{"dan"}, GroupFields: command.GroupFields{
+	s.ledger.MustApply(acme, &command.CreateGroup{ID: "sales", Source: directory.SourceSCIM, Members: []directory.ResourceID{"dan"}, GroupFields: command.GroupFields{
 		DisplayName: "Sales", DisplayNameKey: "sales",
 	}})
-	s.ledger.Must(acme, &command.AppendSyncLog{Rows: []directory.SyncRow{{Resource: "User", ScimType: "uniqueness", Name: "Dan"}}})
+	s.ledger.MustApply(acme, &command.AppendSyncLog{Rows: []directory.SyncRow{{Resource: "User", ScimType: "uniqueness", Name: "Dan"}}})
 	rules := writeFile(t, "rules.json", `{"mode":"auto"}`)
-	for _, look := range []struct {
-		args  []string
-		shown []string
+	for _, tc := range []struct {
+		args []string
+		want []string
 	}{
 		{nil, []string{"0 of 1 gain", "Dan is here already"}},
 		{[]string{"--convert"}, []string{"1 of 1 gain", "Dan is handed over", "team Sales +1 −0", "Dan member → member, Sales"}},
 	} {
-		out := squeezed(s.run(append([]string{"mapping", "preview", "acme", rules}, look.args...)...))
-		for _, part := range look.shown {
+		out := collapseSpaces(s.run(append([]string{"mapping", "preview", "acme", rules}, tc.args...)...))
+		for _, part := range tc.want {
 			if !strings.Contains(out, part) {
-				t.Errorf("%v: no %q in\n%s", look.args, part, out)
+				t.Errorf("%v: no %q in\n%s", tc.args, part, out)
 			}
 		}
 	}
@@ -166,22 +166,22 @@ func TestMapping_converts(t *testing.T) {
 
 // Teams are called by any name that people give them.
 func TestTeam_names(t *testing.T) {
-	s := newGroups(t, "Sales")
+	s := newShellWithGroups(t, "Sales")
 	for _, name := range []string{`Süd "1" / O'Hara`, "100 %", "a?b#c", ".."} {
 		s.run("team", "create", "acme", "--name", name)
 		if out := s.run("team", "get", "acme", strings.ToUpper(name)); !strings.Contains(out, name) {
 			t.Errorf("%q is\n%s", name, out)
 		}
 		s.run("team", "delete", "acme", name, "--yes")
-		s.fails(1, "there is no team", "team", "get", "acme", name)
+		s.expectError(1, "there is no team", "team", "get", "acme", name)
 	}
-	s.fails(1, `group "Sales"`, "team", "delete", "acme", "sales", "--yes")
-	s.fails(1, "there is no team", "team", "members", "acme", "")
+	s.expectError(1, `group "Sales"`, "team", "delete", "acme", "sales", "--yes")
+	s.expectError(1, "there is no team", "team", "members", "acme", "")
 }
 
 // For one team or role, the output says why the person has it, or what is missing.
-func TestExplain_one(t *testing.T) {
-	s := newGroups(t, "IT", "Sales")
+func TestExplain_singleTeamOrRole(t *testing.T) {
+	s := newShellWithGroups(t, "IT", "Sales")
 	s.provision("acme", "ada", "ada@acme.example")
 	s.run("user", "invite", "acme", "ivy@acme.example")
 	s.run("team", "create", "acme", "--name", "By hand")
@@ -189,7 +189,7 @@ func TestExplain_one(t *testing.T) {
 	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", `{"mode":"auto","auto":{"roles":[{"group":"IT","role":"administrator"}]}}`), "--yes")
 	s.run("team", "add", "acme", "Sales", "ivy@acme.example")
 	s.run("user", "give-role", "acme", "ivy@acme.example", "owner")
-	for _, one := range []struct{ person, what, said string }{
+	for _, tc := range []struct{ person, teamOrRole, want string }{
 		{"ada", "sales", `ada does not have a place in team Sales: group "Sales" leads there, and the person is not in it`},
 		{"ada", "administrator", `the role administrator: group "IT" leads there`},
 		{"ada", "billing", "no group leads there, and nobody gave it by hand"},
@@ -199,12 +199,12 @@ func TestExplain_one(t *testing.T) {
 		{"ivy@acme.example", "Sales", "member by hand"},
 		{"ivy@acme.example", "administrator", "owner by hand"},
 	} {
-		if out := s.run("explain", "acme", one.person, one.what); !strings.Contains(out, one.said) || strings.Contains(out, "team IT  ") {
-			t.Errorf("%s and %s: %s", one.person, one.what, out)
+		if out := s.run("explain", "acme", tc.person, tc.teamOrRole); !strings.Contains(out, tc.want) || strings.Contains(out, "team IT  ") {
+			t.Errorf("%s and %s: %s", tc.person, tc.teamOrRole, out)
 		}
 	}
-	s.fails(1, `there is no team "Nix", and no such role`, "explain", "acme", "ada", "Nix")
-	s.fails(2, "ROLE is empty", "explain", "acme", "ada", " ")
+	s.expectError(1, `there is no team "Nix", and no such role`, "explain", "acme", "ada", "Nix")
+	s.expectError(2, "ROLE is empty", "explain", "acme", "ada", " ")
 	s.run("mapping", "apply", "acme", writeFile(t, "manual.json", `{"mode":"manual"}`), "--yes")
 	s.run("team", "create", "acme", "--name", "IT")
 	s.run("mapping", "apply", "acme", writeFile(t, "mapped.json", `{"mode":"manual","waiting":true,"manual":{"teams":[{"group":"Sales","team":"IT"}]}}`), "--yes")
@@ -212,5 +212,5 @@ func TestExplain_one(t *testing.T) {
 		t.Errorf("while groups wait: %s", out)
 	}
 	s.run("mapping", "apply", "acme", writeFile(t, "auto.json", `{"mode":"auto"}`), "--yes")
-	s.fails(1, "IT could be each of 2; say which by its id", "explain", "acme", "ada", "IT")
+	s.expectError(1, "IT could be each of 2; say which by its id", "explain", "acme", "ada", "IT")
 }

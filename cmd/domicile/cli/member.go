@@ -12,27 +12,27 @@ import (
 
 func newMemberCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := noun[api.Member]{
+	n := resource[api.Member]{
 		target: t, columns: "NODE node, ROLE, STATE state, ADDRESS address, ID id, VERSION version, DISK, ISSUER issuer, DATA",
-		none:     "The node that answered is no member yet.",
-		computed: map[string]func(*api.Member) string{"ROLE": roleOf, "DISK": diskOf, "DATA": dataOf},
+		emptyText: "The node that answered is no member yet.",
+		computed:  map[string]func(*api.Member) string{"ROLE": formatMemberRole, "DISK": formatMemberDisk, "DATA": formatMemberData},
 	}
-	remove := say(t, "remove", do.RemoveMember, "", "Node %s is no member any more.")
+	remove := newActionCommand(t, "remove", do.RemoveMember, "", "Node %s is no member any more.")
 	remove.Long = "Removes a node, by name or id, from the region permanently. It is refused while the voters that would remain could\n" +
 		"not go on without it. The node goes on answering for half a minute at most, so that balancers notice: stop it then. Nobody\n" +
 		"joins under its name any more, also with an empty data directory, until domicile member allow."
-	allow := say(t, "allow", do.AllowMember, "", "Node %s may join again, with an empty data directory.")
+	allow := newActionCommand(t, "allow", do.AllowMember, "", "Node %s may join again, with an empty data directory.")
 	allow.Long = "Lets a node, by name, join again that was removed. Start it with an empty data directory."
-	keep := say(t, "keep", do.KeepMember, "", "The region goes on with the data of %s. Replace the nodes that domicile member list shows as excluded.")
+	keep := newActionCommand(t, "keep", do.KeepMember, "", "The region goes on with the data of %s. Replace the nodes that domicile member list shows as excluded.")
 	keep.Long = "Decides for one node's data when nodes differ and no version has a majority. That node becomes the leader, and writes\n" +
 		"resume. The nodes that differ are excluded: they serve nothing and keep their data directory until you replace them."
-	return group("member", "The nodes of a region", t,
-		list(n, "list", do.ListMembers, "List the nodes, as the one that answers knows them"), remove, newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),
+	return newCommandGroup("member", "The nodes of a region", t,
+		newListCommand(n, "list", do.ListMembers, "List the nodes, as the one that answers knows them"), remove, newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),
 		keep, newMemberScaleCommand(t))
 }
 
-// roleOf names what a member does: leader, voter, or learner before it has a vote.
-func roleOf(m *api.Member) string {
+// formatMemberRole names what a member does: leader, voter, or learner before it has a vote.
+func formatMemberRole(m *api.Member) string {
 	switch {
 	case m.Leader:
 		return "leader"
@@ -42,16 +42,16 @@ func roleOf(m *api.Member) string {
 	return "learner"
 }
 
-// dataOf says whether a member's data is known to differ.
-func dataOf(m *api.Member) string {
+// formatMemberData says whether a member's data is known to differ.
+func formatMemberData(m *api.Member) string {
 	if m.State == "down" {
 		return "-"
 	}
 	return cmp.Or(m.Divergence, "ok")
 }
 
-// diskOf says how much of a member's disk is used, in one word.
-func diskOf(m *api.Member) string {
+// formatMemberDisk says how much of a member's disk is used, in one word.
+func formatMemberDisk(m *api.Member) string {
 	switch {
 	case m.DiskFull:
 		return "full"
@@ -63,20 +63,20 @@ func diskOf(m *api.Member) string {
 
 func newMemberRemovedCommand(t *target) *cobra.Command {
 	o := api.Do.ListMembers
-	return commandFor("removed", o.Row, "List the nodes that may not join, because they were removed", func(cmd *cobra.Command, args []string, _ any) error {
-		answer, err := call(t, cmd, o, args, nil)
+	return newOperationCommand("removed", o.Spec, "List the nodes that may not join, because they were removed", func(cmd *cobra.Command, args []string, _ any) error {
+		resp, err := callOperation(t, cmd, o, args, nil)
 		if err != nil {
 			return err
 		}
-		removed := append([]api.RemovedMember{}, answer.Removed...)
-		return t.print(cmd.OutOrStdout(), removed, listed(removed, "NODE node, REMOVED removed, BY by", nil, "No node was removed."))
+		removed := append([]api.RemovedMember{}, resp.Removed...)
+		return t.print(cmd.OutOrStdout(), removed, listTable(removed, "NODE node, REMOVED removed, BY by", nil, "No node was removed."))
 	})
 }
 
 func newMemberTransferCommand(t *target) *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
-		Use: "transfer", Short: "Make another node the leader", Args: Arguments(cobra.NoArgs),
+		Use: "transfer", Short: "Make another node the leader", Args: ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			query, next := make(url.Values), "Another node"
 			if cmd.Flags().Changed("to") {
@@ -86,7 +86,7 @@ func newMemberTransferCommand(t *target) *cobra.Command {
 				query.Set("to", to)
 				next = "Node " + to
 			}
-			return t.do(cmd, api.Do.TransferLeader.Row, args, query, "%s leads now.", next)
+			return t.sendAndReport(cmd, api.Do.TransferLeader.Spec, args, query, "%s leads now.", next)
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "name or id of the node that is to lead (default: any voter that answers)")

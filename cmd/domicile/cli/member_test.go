@@ -28,33 +28,33 @@ func TestMember(t *testing.T) {
 			t.Errorf("said %q", out)
 		}
 	}
-	s.fails(1, `there is no member "us-9"`, "member", "transfer", "--to", "us-9")
-	s.fails(2, "is empty", "member", "transfer", "--to", "")
-	s.fails(1, `there is no member "us-9"`, "member", "remove", "us-9")
-	s.fails(2, "is empty", "member", "remove", "")
-	s.fails(2, "usage", "member", "remove")
+	s.expectError(1, `there is no member "us-9"`, "member", "transfer", "--to", "us-9")
+	s.expectError(2, "is empty", "member", "transfer", "--to", "")
+	s.expectError(1, `there is no member "us-9"`, "member", "remove", "us-9")
+	s.expectError(2, "is empty", "member", "remove", "")
+	s.expectError(2, "usage", "member", "remove")
 	if out := s.run("member", "remove", "us-1"); out != "Node us-1 is no member any more.\n" {
 		t.Errorf("said %q", out)
 	}
 	var members []api.Member
-	s.json(&members, "member", "list")
+	s.runJSON(&members, "member", "list")
 	if len(members) != 2 || members[0].Node != "us-2" || !members[0].Leader {
 		t.Errorf("left are %+v", members)
 	}
 	s.run("member", "remove", "us-2-1")
-	s.fails(1, "has the only vote", "member", "remove", "us-3")
-	s.fails(1, "no other member has a vote", "member", "transfer")
+	s.expectError(1, "has the only vote", "member", "remove", "us-3")
+	s.expectError(1, "no other member has a vote", "member", "transfer")
 }
 
 func TestRoleOf(t *testing.T) {
-	if role := roleOf(&api.Member{}); role != "learner" {
+	if role := formatMemberRole(&api.Member{}); role != "learner" {
 		t.Errorf("a member without a vote is a %s", role)
 	}
 }
 
 func TestMemberList_showsFullDisksAndIssuers(t *testing.T) {
 	s := newShell(t, func(p *services.Parts) {
-		p.Operator = surveyed{p.Operator, []directory.Member{
+		p.Operator = fixedMembersOperator{p.Operator, []directory.Member{
 			{Node: "us-1", Issuer: "0123456789abcdef", Health: directory.Health{DiskFree: 5, DiskSize: 100, DiskFull: true}},
 			{Node: "us-2", Issuer: "fedcba9876543210", Health: directory.Health{DiskFree: 60, DiskSize: 100}},
 			{Node: "us-3"},
@@ -69,13 +69,13 @@ func TestMemberList_showsFullDisksAndIssuers(t *testing.T) {
 }
 
 func TestMemberKeep_needsConfirmationAndMarksTheOthers(t *testing.T) {
-	crew := admintest.NewCrew("us-1", "us-2", "us-3")
-	s := newShell(t, func(p *services.Parts) { p.Operator = crew })
-	s.fails(1, "nothing to decide", "member", "keep", "us-2", "--yes")
-	crew.Diverge("us-1", directory.DivergenceDisputed)
-	crew.Diverge("us-2", directory.DivergenceDisputed)
-	s.fails(2, "add --yes", "member", "keep", "us-2")
-	s.fails(1, "there is no member", "member", "keep", "us-9", "--yes")
+	nodes := admintest.NewFakeCluster("us-1", "us-2", "us-3")
+	s := newShell(t, func(p *services.Parts) { p.Operator = nodes })
+	s.expectError(1, "nothing to decide", "member", "keep", "us-2", "--yes")
+	nodes.SetDivergence("us-1", directory.DivergenceDisputed)
+	nodes.SetDivergence("us-2", directory.DivergenceDisputed)
+	s.expectError(2, "add --yes", "member", "keep", "us-2")
+	s.expectError(1, "there is no member", "member", "keep", "us-9", "--yes")
 	s.run("member", "keep", "us-2", "--yes")
 	lines := strings.Split(s.run("member", "list"), "\n")
 	for i, want := range []string{"DATA", "excluded", "ok", "ok"} {
@@ -85,15 +85,15 @@ func TestMemberKeep_needsConfirmationAndMarksTheOthers(t *testing.T) {
 	}
 }
 
-// surveyed is an operator with fixed members.
-type surveyed struct {
+// fixedMembersOperator is an operator with fixed members.
+type fixedMembersOperator struct {
 	admin.Operator
 	members []directory.Member
 }
 
-func (s surveyed) Survey(context.Context) []directory.Member { return s.members }
+func (s fixedMembersOperator) Survey(context.Context) []directory.Member { return s.members }
 
-func TestCheckIssuers_refusesWhenInDoubt(t *testing.T) {
+func TestCheckIssuers_failsUnlessAllNodesAreRenewed(t *testing.T) {
 	renewed := api.Member{Node: "us-1", State: "up", Issuer: "new"}
 	for want, members := range map[string][]api.Member{
 		"<nil>":                                 {renewed},

@@ -19,24 +19,24 @@ import (
 
 // The chart's first three nodes are the seeds, and a region has seven votes.
 const (
-	fewestReplicas = 3
-	mostReplicas   = 7
+	minReplicas = 3
+	maxReplicas = 7
 )
 
 func newMemberScaleCommand(t *target) *cobra.Command {
 	var account, serverName string
 	var timeout time.Duration
 	cmd := &cobra.Command{
-		Use: "scale STATEFULSET REPLICAS", Short: "Prepare a region on Kubernetes for another number of pods", Args: Arguments(cobra.ExactArgs(2)),
+		Use: "scale STATEFULSET REPLICAS", Short: "Prepare a region on Kubernetes for another number of pods", Args: ValidateArgs(cobra.ExactArgs(2)),
 		Long: "The Helm chart runs this in a pod before it changes the StatefulSet. Nodes whose pods will go are removed. Removed nodes\n" +
 			"whose pods will come back lose their old volumes, and may join again. For 0 replicas, every node stays a member and keeps\n" +
 			"its volume. If it is interrupted, run it again.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			replicas, err := strconv.Atoi(args[1])
-			if err != nil || replicas != 0 && (replicas < fewestReplicas || replicas > mostReplicas) {
-				return Usagef("REPLICAS must be 0, or from %d to %d", fewestReplicas, mostReplicas)
+			if err != nil || replicas != 0 && (replicas < minReplicas || replicas > maxReplicas) {
+				return Usagef("REPLICAS must be 0, or from %d to %d", minReplicas, maxReplicas)
 			}
-			s := scaling{to: replicas, log: cmd.ErrOrStderr()}
+			s := scaler{to: replicas, log: cmd.ErrOrStderr()}
 			if s.region, err = t.client(); err != nil {
 				return err
 			}
@@ -50,44 +50,44 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 			if err := s.run(ctx); err != nil {
 				return err
 			}
-			return t.Done(cmd.OutOrStdout(), "StatefulSet %s may have %d replicas now.", args[0], replicas)
+			return t.PrintResult(cmd.OutOrStdout(), "StatefulSet %s may have %d replicas now.", args[0], replicas)
 		},
 	}
-	serviceAccountFlag(cmd, &account)
+	addServiceAccountFlag(cmd, &account)
 	cmd.Flags().StringVar(&serverName, "server-name", "", "host name in the region's certificate (default: the host of --url)")
 	cmd.Flags().DurationVar(&timeout, "timeout", 3*time.Minute, "for how long to try")
 	return cmd
 }
 
-// scaling brings the members of a region in line with the pods that its StatefulSet is about to have.
-type scaling struct {
+// scaler brings the members of a region in line with the pods that its StatefulSet is about to have.
+type scaler struct {
 	region *client
 	set    *statefulSet
 	to     int
 	log    io.Writer
 }
 
-var errOtherSize = errors.New("a stopped region cannot change its size")
+var errResizeWhileStopped = errors.New("a stopped region cannot change its size")
 
 // run retries until it succeeds: elections, new permissions and the deletion of volumes all take a moment.
-func (s *scaling) run(ctx context.Context) error {
-	var last error
+func (s *scaler) run(ctx context.Context) error {
+	var lastErr error
 	for {
-		err := s.try(ctx)
-		if err == nil || errors.Is(err, errOtherSize) {
+		err := s.runOnce(ctx)
+		if err == nil || errors.Is(err, errResizeWhileStopped) {
 			return err
 		}
-		if last == nil || ctx.Err() == nil && err.Error() != last.Error() {
-			last = err
+		if lastErr == nil || ctx.Err() == nil && err.Error() != lastErr.Error() {
+			lastErr = err
 			fmt.Fprintln(s.log, "waiting:", err)
 		}
 		if pause.For(ctx, time.Second) != nil {
-			return fmt.Errorf("gave up: %w", last)
+			return fmt.Errorf("gave up: %w", lastErr)
 		}
 	}
 }
 
-func (s *scaling) try(ctx context.Context) error {
+func (s *scaler) runOnce(ctx context.Context) error {
 	from, err := s.set.replicas(ctx)
 	switch {
 	case err != nil:
@@ -95,11 +95,11 @@ func (s *scaling) try(ctx context.Context) error {
 	case from == s.to: // the region is not asked: this upgrade may be what repairs it
 		return nil
 	case s.to == 0:
-		return s.set.noteSize(ctx, from)
+		return s.set.saveSize(ctx, from)
 	case from == 0:
-		size, err := s.set.notedSize(ctx)
+		size, err := s.set.loadSize(ctx)
 		if size != 0 && size != s.to {
-			return fmt.Errorf("%w: start it with %d replicas first", errOtherSize, size)
+			return fmt.Errorf("%w: start it with %d replicas first", errResizeWhileStopped, size)
 		}
 		return err
 	}
@@ -107,64 +107,64 @@ func (s *scaling) try(ctx context.Context) error {
 	if err := s.region.call(ctx, http.MethodGet, membersPath, nil, &region); err != nil {
 		return err
 	}
-	if err := s.keepLeader(ctx, region.Members); err != nil {
+	if err := s.moveLeadership(ctx, region.Members); err != nil {
 		return err
 	}
-	if err := errors.Join(s.remove(ctx, region.Members), s.allow(ctx, from, region.Removed)); err != nil {
+	if err := errors.Join(s.removeNodes(ctx, region.Members), s.allowRejoin(ctx, from, region.Removed)); err != nil {
 		return err
 	}
-	return s.set.noteSize(ctx, s.to)
+	return s.set.saveSize(ctx, s.to)
 }
 
 const membersPath = api.Base + "/members"
 
-// keepLeader moves leadership to a node that stays. A removed leader hands over to any node, perhaps the next one to be removed, and
+// moveLeadership moves leadership to a node that stays. A removed leader hands over to any node, perhaps the next one to be removed, and
 // that second election would fail the requests at the node that is already removed.
-func (s *scaling) keepLeader(ctx context.Context, members []api.Member) error {
+func (s *scaler) moveLeadership(ctx context.Context, members []api.Member) error {
 	leader := slices.IndexFunc(members, func(m api.Member) bool { return m.Leader })
 	if leader < 0 {
 		return errors.New("the region has no leader")
 	}
-	if !slices.Contains(s.leaving(), members[leader].Node) {
+	if !slices.Contains(s.nodesToRemove(), members[leader].Node) {
 		return nil
 	}
 	err := errors.New("no voter that stays answers")
 	for _, m := range members {
-		if err != nil && m.Voter && m.State == "up" && !slices.Contains(s.leaving(), m.Node) {
+		if err != nil && m.Voter && m.State == "up" && !slices.Contains(s.nodesToRemove(), m.Node) {
 			err = s.region.call(ctx, http.MethodPost, api.Do.TransferLeader.Path+"?to="+m.Node, nil, nil)
 		}
 	}
 	return err
 }
 
-// leaving names the nodes that will have no pod, the last one first.
-func (s *scaling) leaving() (nodes []string) {
-	for ordinal := mostReplicas - 1; ordinal >= s.to; ordinal-- {
-		nodes = append(nodes, s.set.node(ordinal))
+// nodesToRemove names the nodes that will have no pod, the last one first.
+func (s *scaler) nodesToRemove() (nodes []string) {
+	for ordinal := maxReplicas - 1; ordinal >= s.to; ordinal-- {
+		nodes = append(nodes, s.set.nodeName(ordinal))
 	}
 	return nodes
 }
 
-// remove selects nodes by ordinal only, never because they are silent. It continues after a refusal, which the removal of a dead node
+// removeNodes selects nodes by ordinal only, never because they are silent. It continues after a refusal, which the removal of a dead node
 // may resolve.
-func (s *scaling) remove(ctx context.Context, members []api.Member) (refused error) {
-	for _, node := range s.leaving() {
+func (s *scaler) removeNodes(ctx context.Context, members []api.Member) (errs error) {
+	for _, node := range s.nodesToRemove() {
 		if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Node == node }) {
 			continue
 		}
 		if err := s.region.call(ctx, http.MethodDelete, membersPath+"/"+node, nil, nil); err != nil {
-			refused = errors.Join(refused, fmt.Errorf("remove %s: %w", node, err))
+			errs = errors.Join(errs, fmt.Errorf("remove %s: %w", node, err))
 			continue
 		}
 		fmt.Fprintln(s.log, "removed", node)
 	}
-	return refused
+	return errs
 }
 
-// allow deletes the volume first: the list of removed names is the only record that the volume is stale.
-func (s *scaling) allow(ctx context.Context, from int, removed []api.RemovedMember) error {
+// allowRejoin deletes the volume first: the list of removed names is the only record that the volume is stale.
+func (s *scaler) allowRejoin(ctx context.Context, from int, removed []api.RemovedMember) error {
 	for ordinal := from; ordinal < s.to; ordinal++ {
-		node := s.set.node(ordinal)
+		node := s.set.nodeName(ordinal)
 		if !slices.ContainsFunc(removed, func(m api.RemovedMember) bool { return m.Node == node }) {
 			continue
 		}

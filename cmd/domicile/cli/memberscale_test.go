@@ -18,28 +18,28 @@ import (
 	"domicile/internal/api"
 )
 
-// scaled is a region and its StatefulSet as member scale finds them. make chart has the real ones.
-type scaled struct {
-	replicas, noted  int
-	members, removed string // names; us-1 is silent
-	leader           string // empty: us-0
-	refuses          string // a change that fails
+// scaleFixture is a region and its StatefulSet as member scale finds them. make chart has the real ones.
+type scaleFixture struct {
+	replicas, annotated int
+	members, removed    string // names; us-1 is silent
+	leader              string // empty: us-0
+	failingChange       string // a change that fails
 }
 
 // serve returns a shell in a pod, the pod's service account, and what was changed so far.
-func (c scaled) serve(t *testing.T) (*shell, string, func() string) {
+func (c scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
 	var mu sync.Mutex
 	var changes []string
-	change := func(w http.ResponseWriter, what string) {
+	change := func(w http.ResponseWriter, description string) {
 		mu.Lock()
 		defer mu.Unlock()
 		switch {
-		case what == c.refuses:
+		case description == c.failingChange:
 			http.Error(w, `{"status": 409, "detail": "not now", "message": "not now"}`, http.StatusConflict)
-		case slices.Contains(changes, what):
+		case slices.Contains(changes, description):
 			w.WriteHeader(http.StatusNotFound)
 		default:
-			changes = append(changes, what)
+			changes = append(changes, description)
 			fmt.Fprint(w, "{}")
 		}
 	}
@@ -62,7 +62,7 @@ func (c scaled) serve(t *testing.T) (*shell, string, func() string) {
 		change(w, "note "+note.Metadata.Annotations["domicile/nodes"])
 	})
 	mux.HandleFunc("GET "+claims+"data-us-0", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `{"metadata": {"annotations": {"domicile/nodes": "%d"}}}`, c.noted)
+		fmt.Fprintf(w, `{"metadata": {"annotations": {"domicile/nodes": "%d"}}}`, c.annotated)
 	})
 	mux.HandleFunc("GET /apis/apps/v1/namespaces/n/statefulsets/us", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `{"spec": {"replicas": %d}}`, c.replicas)
@@ -71,14 +71,14 @@ func (c scaled) serve(t *testing.T) (*shell, string, func() string) {
 	region, kubernetes := httptest.NewServer(mux), httptest.NewTLSServer(mux)
 	t.Cleanup(region.Close)
 	t.Cleanup(kubernetes.Close)
-	return &shell{t: t, url: region.URL, file: writeFile(t, "token", testToken)}, serviceAccount(t, kubernetes), func() string {
+	return &shell{t: t, url: region.URL, tokenFile: writeFile(t, "token", testToken)}, writeFakeServiceAccount(t, kubernetes), func() string {
 		mu.Lock()
 		defer mu.Unlock()
 		return strings.Join(changes, ", ")
 	}
 }
 
-func (c scaled) list() (list api.Members) {
+func (c scaleFixture) list() (list api.Members) {
 	for node := range strings.FieldsSeq(c.members) {
 		member := api.Member{Node: node, Voter: true, State: "up", Leader: node == cmp.Or(c.leader, "us-0")}
 		if node == "us-1" {
@@ -92,7 +92,7 @@ func (c scaled) list() (list api.Members) {
 	return list
 }
 
-func serviceAccount(t *testing.T, kubernetes *httptest.Server) string {
+func writeFakeServiceAccount(t *testing.T, kubernetes *httptest.Server) string {
 	host, port, _ := net.SplitHostPort(kubernetes.Listener.Addr().String())
 	t.Setenv("KUBERNETES_SERVICE_HOST", host)
 	t.Setenv("KUBERNETES_SERVICE_PORT", port)
@@ -108,32 +108,32 @@ func serviceAccount(t *testing.T, kubernetes *httptest.Server) string {
 func TestMemberScale(t *testing.T) {
 	const three, five = "us-0 us-1 us-2", "us-0 us-1 us-2 us-3 us-4"
 	for name, tc := range map[string]struct {
-		scaled
-		to, changes, fault string
+		scaleFixture
+		to, changes, wantErr string
 	}{
-		"down":                       {scaled{replicas: 5, members: five + " vm-6"}, "3", "remove us-4, remove us-3, note 3", ""},
-		"down after an interruption": {scaled{replicas: 5, members: three + " us-3", removed: "us-4"}, "3", "remove us-3, note 3", ""},
-		"the leader goes":            {scaled{replicas: 5, members: "us-3 us-1 us-2 us-0 us-4", leader: "us-4"}, "3", "lead us-2, remove us-4, remove us-3, note 3", ""},
-		"nobody can take over":       {scaled{replicas: 5, members: "us-1 us-3 us-4", leader: "us-4"}, "3", "", "no voter that stays"},
-		"down is refused":            {scaled{replicas: 5, members: five, refuses: "remove us-4"}, "3", "remove us-3", "remove us-4: not now"},
-		"up for the first time":      {scaled{replicas: 3, members: three}, "5", "note 5", ""},
-		"up again":                   {scaled{replicas: 3, members: "us-0 us-1", removed: "us-2 us-3 us-5"}, "5", "delete data-us-3, allow us-3, note 5", ""},
-		"members keep their volumes": {scaled{replicas: 3, members: five}, "5", "note 5", ""},
-		"the volume stays":           {scaled{replicas: 3, members: three, removed: "us-3", refuses: "delete data-us-3"}, "5", "", "409 Conflict: not now"},
-		"no leader":                  {scaled{replicas: 3, members: "us-1", removed: "us-3"}, "5", "", "no leader"},
-		"same size without a leader": {scaled{replicas: 5, removed: "us-4"}, "5", "", ""},
-		"stop":                       {scaled{replicas: 5, members: five}, "0", "note 5", ""},
-		"start":                      {scaled{noted: 5}, "5", "", ""},
-		"start without a note":       {scaled{}, "3", "", ""},
-		"start with another size":    {scaled{noted: 7}, "3", "", "start it with 7 replicas"},
+		"down":                       {scaleFixture{replicas: 5, members: five + " vm-6"}, "3", "remove us-4, remove us-3, note 3", ""},
+		"down after an interruption": {scaleFixture{replicas: 5, members: three + " us-3", removed: "us-4"}, "3", "remove us-3, note 3", ""},
+		"the leader goes":            {scaleFixture{replicas: 5, members: "us-3 us-1 us-2 us-0 us-4", leader: "us-4"}, "3", "lead us-2, remove us-4, remove us-3, note 3", ""},
+		"nobody can take over":       {scaleFixture{replicas: 5, members: "us-1 us-3 us-4", leader: "us-4"}, "3", "", "no voter that stays"},
+		"down is refused":            {scaleFixture{replicas: 5, members: five, failingChange: "remove us-4"}, "3", "remove us-3", "remove us-4: not now"},
+		"up for the first time":      {scaleFixture{replicas: 3, members: three}, "5", "note 5", ""},
+		"up again":                   {scaleFixture{replicas: 3, members: "us-0 us-1", removed: "us-2 us-3 us-5"}, "5", "delete data-us-3, allow us-3, note 5", ""},
+		"members keep their volumes": {scaleFixture{replicas: 3, members: five}, "5", "note 5", ""},
+		"the volume stays":           {scaleFixture{replicas: 3, members: three, removed: "us-3", failingChange: "delete data-us-3"}, "5", "", "409 Conflict: not now"},
+		"no leader":                  {scaleFixture{replicas: 3, members: "us-1", removed: "us-3"}, "5", "", "no leader"},
+		"same size without a leader": {scaleFixture{replicas: 5, removed: "us-4"}, "5", "", ""},
+		"stop":                       {scaleFixture{replicas: 5, members: five}, "0", "note 5", ""},
+		"start":                      {scaleFixture{annotated: 5}, "5", "", ""},
+		"start without a note":       {scaleFixture{}, "3", "", ""},
+		"start with another size":    {scaleFixture{annotated: 7}, "3", "", "start it with 7 replicas"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, account, changes := tc.serve(t)
 			args := []string{"member", "scale", "us", tc.to, "--service-account", account}
-			if tc.fault == "" {
+			if tc.wantErr == "" {
 				s.run(args...)
 			} else {
-				s.fails(1, tc.fault, append(args, "--timeout", "2s")...)
+				s.expectError(1, tc.wantErr, append(args, "--timeout", "2s")...)
 			}
 			if got := changes(); got != tc.changes {
 				t.Errorf("changed %q, want %q", got, tc.changes)
@@ -143,12 +143,12 @@ func TestMemberScale(t *testing.T) {
 }
 
 func TestMemberScale_usage(t *testing.T) {
-	s, account, _ := scaled{}.serve(t)
+	s, account, _ := scaleFixture{}.serve(t)
 	for _, replicas := range []string{"2", "8", "many"} {
-		s.fails(2, "from 3 to 7", "member", "scale", "us", replicas, "--service-account", account)
+		s.expectError(2, "from 3 to 7", "member", "scale", "us", replicas, "--service-account", account)
 	}
-	s.fails(2, "not the name", "member", "scale", "sts/us", "3", "--service-account", account)
-	s.fails(1, "read the service account", "member", "scale", "us", "3", "--service-account", t.TempDir())
+	s.expectError(2, "not the name", "member", "scale", "sts/us", "3", "--service-account", account)
+	s.expectError(1, "read the service account", "member", "scale", "us", "3", "--service-account", t.TempDir())
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
-	s.fails(2, "runs in a pod", "member", "scale", "us", "3", "--service-account", account)
+	s.expectError(2, "runs in a pod", "member", "scale", "us", "3", "--service-account", account)
 }

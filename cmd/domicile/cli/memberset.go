@@ -10,7 +10,7 @@ import (
 
 // statefulSet is the StatefulSet that member scale prepares, with its volume claims.
 type statefulSet struct {
-	*kubernetes
+	*kubernetesClient
 	name string
 }
 
@@ -18,16 +18,18 @@ func openStatefulSet(name, account string) (*statefulSet, error) {
 	if name == "" || url.PathEscape(name) != name {
 		return nil, Usagef("%q is not the name of a StatefulSet", name)
 	}
-	k, err := openKubernetes(account, "this command runs in a pod of Kubernetes; elsewhere, use member remove and member allow")
+	k, err := newKubernetesClient(account, "this command runs in a pod of Kubernetes; elsewhere, use member remove and member allow")
 	if err != nil {
 		return nil, err
 	}
-	return &statefulSet{kubernetes: k, name: name}, nil
+	return &statefulSet{kubernetesClient: k, name: name}, nil
 }
 
-func (s *statefulSet) node(ordinal int) string { return s.name + "-" + strconv.Itoa(ordinal) }
+func (s *statefulSet) nodeName(ordinal int) string { return s.name + "-" + strconv.Itoa(ordinal) }
 
-func (s *statefulSet) claim(ordinal int) string { return s.claimPath("data-" + s.node(ordinal)) }
+func (s *statefulSet) dataClaimPath(ordinal int) string {
+	return s.claimPath("data-" + s.nodeName(ordinal))
+}
 
 // replicas is 0 before the StatefulSet exists: some tools run the hooks of upgrades at installation, too.
 func (s *statefulSet) replicas(ctx context.Context) (int, error) {
@@ -36,9 +38,9 @@ func (s *statefulSet) replicas(ctx context.Context) (int, error) {
 	return set.Spec.Replicas, err
 }
 
-// sizeNote records the number of nodes for the time when none is running. It is on the first volume's claim, so that it lasts as long
+// sizeAnnotation records the number of nodes for the time when none is running. It is on the first volume's claim, so that it lasts as long
 // as the data.
-type sizeNote struct {
+type sizeAnnotation struct {
 	Metadata struct {
 		Annotations struct {
 			Nodes int `json:"domicile/nodes,string"`
@@ -49,26 +51,26 @@ type sizeNote struct {
 	} `json:"metadata"`
 }
 
-func (s *statefulSet) noteSize(ctx context.Context, nodes int) error {
-	var note sizeNote
-	note.Metadata.Annotations.Nodes = nodes
-	note.Metadata.Annotations.Policy = "keep"
-	_, err := s.call(ctx, http.MethodPatch, s.claim(0), note, new(sizeNote))
+func (s *statefulSet) saveSize(ctx context.Context, nodes int) error {
+	var patch sizeAnnotation
+	patch.Metadata.Annotations.Nodes = nodes
+	patch.Metadata.Annotations.Policy = "keep"
+	_, err := s.call(ctx, http.MethodPatch, s.dataClaimPath(0), patch, new(sizeAnnotation))
 	return err
 }
 
-// notedSize is 0 where there is no note.
-func (s *statefulSet) notedSize(ctx context.Context) (int, error) {
-	var note sizeNote
-	_, err := s.call(ctx, http.MethodGet, s.claim(0), nil, &note)
-	return note.Metadata.Annotations.Nodes, err
+// loadSize is 0 where there is no note.
+func (s *statefulSet) loadSize(ctx context.Context) (int, error) {
+	var claim sizeAnnotation
+	_, err := s.call(ctx, http.MethodGet, s.dataClaimPath(0), nil, &claim)
+	return claim.Metadata.Annotations.Nodes, err
 }
 
 // deleteVolume fails until the claim is gone. Kubernetes keeps it for as long as the old pod is stopping.
 func (s *statefulSet) deleteVolume(ctx context.Context, ordinal int) error {
-	found, err := s.call(ctx, http.MethodDelete, s.claim(ordinal), nil, new(struct{}))
+	found, err := s.call(ctx, http.MethodDelete, s.dataClaimPath(ordinal), nil, new(struct{}))
 	if err == nil && found {
-		return fmt.Errorf("the old volume of %s is being deleted", s.node(ordinal))
+		return fmt.Errorf("the old volume of %s is being deleted", s.nodeName(ordinal))
 	}
 	return err
 }

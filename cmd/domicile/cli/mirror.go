@@ -25,7 +25,7 @@ import (
 // mirrorSchema says where a mirror's tables are.
 type mirrorSchema struct{ file, name string }
 
-func (s *mirrorSchema) database() (*mirror.Database, error) {
+func (s *mirrorSchema) openDatabase() (*mirror.Database, error) {
 	if strings.Contains(s.file, "://") {
 		return nil, Usagef("--to-file takes the name of a file that holds the URL: others can read a command line")
 	}
@@ -46,7 +46,7 @@ func (s *mirrorSchema) database() (*mirror.Database, error) {
 func newMirrorCommand() *cobra.Command {
 	t, schema, m := new(target), new(mirrorSchema), new(mirror.Mirror)
 	cmd := &cobra.Command{
-		Use: "mirror", Short: "Keep organizations, people, teams and roles in your PostgreSQL", Args: Arguments(cobra.NoArgs),
+		Use: "mirror", Short: "Keep organizations, people, teams and roles in your PostgreSQL", Args: ValidateArgs(cobra.NoArgs),
 		Long: "Keeps the tables organizations, people, teams, memberships and roles of a schema equal to the region. It makes the tables,\n" +
 			"begins with a snapshot, and goes on where it was. While the region or the database is away, it tries again.\n" +
 			"--token-file names a key with the right events:read.",
@@ -56,11 +56,11 @@ func newMirrorCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if m.Database, err = schema.database(); err != nil {
+			if m.Database, err = schema.openDatabase(); err != nil {
 				return err
 			}
 			if m.Once {
-				m.Patience = cmp.Or(m.Patience, time.Minute)
+				m.RetryTimeout = cmp.Or(m.RetryTimeout, time.Minute)
 			}
 			m.Feed, m.Log = eventFeed{c}, slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
 			if t.IsJSON() {
@@ -69,13 +69,13 @@ func newMirrorCommand() *cobra.Command {
 			return m.Run(cmd.Context())
 		},
 	}
-	t.flags(cmd)
+	t.addFlags(cmd)
 	cmd.PersistentFlags().StringVar(&schema.file, "to-file", "", "`file` with the database's URL, postgres://USER:PASSWORD@HOST/DATABASE")
 	cmd.PersistentFlags().StringVar(&schema.name, "schema", "domicile", "schema of the tables; each region needs its own")
 	_ = cmd.MarkPersistentFlagRequired("to-file")
 	cmd.Flags().StringVar(&m.Of, "of", "", "the one organization to keep (all when not given)")
 	cmd.Flags().BoolVar(&m.Once, "once", false, "end when the tables have caught up")
-	durationVar(cmd.Flags(), &m.Patience, "give-up-after", "fail when tries have failed for so long (never when not given; with --once after 1m)")
+	durationVar(cmd.Flags(), &m.RetryTimeout, "give-up-after", "fail when tries have failed for so long (never when not given; with --once after 1m)")
 	cmd.AddCommand(newMirrorStatusCommand(t, schema))
 	return cmd
 }
@@ -83,11 +83,11 @@ func newMirrorCommand() *cobra.Command {
 func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
-		Use: "status", Short: "Show how far behind the tables are", Args: Arguments(cobra.NoArgs),
+		Use: "status", Short: "Show how far behind the tables are", Args: ValidateArgs(cobra.NoArgs),
 		Long:    "Asks only the database. A mirror that runs notes every ten seconds that it has caught up, also if nothing happens.",
 		Example: "domicile mirror status --to-file postgres-url --max-behind 1m",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			database, err := schema.database()
+			database, err := schema.openDatabase()
 			if err != nil {
 				return err
 			}
@@ -99,13 +99,13 @@ func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 			if state.Position == "" {
 				return fmt.Errorf("schema %s holds no snapshot", schema.name)
 			}
-			behind := time.Duration(state.Behind * float64(time.Second)).Round(time.Millisecond)
+			lag := time.Duration(state.Behind * float64(time.Second)).Round(time.Millisecond)
 			err = t.print(cmd.OutOrStdout(), state, table{rows: [][]string{
 				{"copy of", mirror.Describe(&state.EventSource)}, {"attributes", cmp.Or(strings.Join(state.Attributes, ", "), "none")},
-				{"position", state.Position}, {"as of", second(state.AsOf)}, {"behind", "at most " + behind.String()},
+				{"position", state.Position}, {"as of", formatTimeWithSeconds(state.AsOf)}, {"behind", "at most " + lag.String()},
 			}})
-			if err == nil && limit > 0 && behind > limit {
-				return fmt.Errorf("the tables may be %s behind, which is more than %s", behind, limit)
+			if err == nil && limit > 0 && lag > limit {
+				return fmt.Errorf("the tables may be %s behind, which is more than %s", lag, limit)
 			}
 			return err
 		},
@@ -117,29 +117,29 @@ func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 // eventFeed is a region's feed as a mirror reads it.
 type eventFeed struct{ *client }
 
-func feedPath(organization, below string) string {
+func feedPath(organization, suffix string) string {
 	if organization == "" {
-		return api.Base + "/events" + below
+		return api.Base + "/events" + suffix
 	}
-	return api.OrganizationsPath + "/" + url.PathEscape(organization) + "/events" + below
+	return api.OrganizationsPath + "/" + url.PathEscape(organization) + "/events" + suffix
 }
 
 // Find implements mirror.Feed.
 func (f eventFeed) Find(ctx context.Context, name string) (string, error) {
-	if id, _ := text.Slug(name); organizationID.MatchString(id) {
+	if id, _ := text.ParseSlug(name); organizationIDPattern.MatchString(id) {
 		return id, nil
 	}
-	found, err := f.organization(ctx, name)
-	if _, none := errors.AsType[noOrganization](err); none || errors.Is(err, errNoSlugs) || errors.As(err, new(usageError)) {
-		return "", mirror.Refusal{Err: err}
+	found, err := f.resolveOrganization(ctx, name)
+	if _, notFound := errors.AsType[organizationNotFoundError](err); notFound || errors.Is(err, errSlugLookupForbidden) || errors.As(err, new(usageError)) {
+		return "", mirror.PermanentError{Err: err}
 	}
-	return path.Base(found), lasting(err)
+	return path.Base(found), markPermanent(err)
 }
 
 // Source implements mirror.Feed.
 func (f eventFeed) Source(ctx context.Context, organization string) (source api.EventSource, err error) {
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "/source"), nil, &source)
-	switch status := statusOf(err); {
+	switch status := errorStatus(err); {
 	case status == http.StatusForbidden && organization == "":
 		err = fmt.Errorf("%w (a mirror needs the right events:read, and --of if its key is for one organization)", err)
 	case status == http.StatusNotFound && organization == "":
@@ -147,13 +147,13 @@ func (f eventFeed) Source(ctx context.Context, organization string) (source api.
 	case err == nil && source.Cluster == "":
 		err = fmt.Errorf("%s names no cluster; is this a region's address?", f.base)
 	}
-	return source, lasting(err)
+	return source, markPermanent(err)
 }
 
-// lasting turns a permanent error of the region into a mirror.Refusal.
-func lasting(err error) error {
-	if status := statusOf(err); status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
-		return mirror.Refusal{Err: err}
+// markPermanent turns a permanent error of the region into a mirror.PermanentError.
+func markPermanent(err error) error {
+	if status := errorStatus(err); status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
+		return mirror.PermanentError{Err: err}
 	}
 	return err
 }
@@ -167,7 +167,7 @@ func (f eventFeed) Snapshot(ctx context.Context, organization string) (io.ReadCl
 func (f eventFeed) Events(ctx context.Context, organization, after string, wait time.Duration) (page api.Events, err error) {
 	query := url.Values{"after": {after}, "page_size": {"1000"}, "wait": {strconv.Itoa(int(wait.Seconds()))}}
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "?"+query.Encode()), nil, &page)
-	if status := statusOf(err); status == http.StatusGone || status == http.StatusBadRequest { // or the position is invalid
+	if status := errorStatus(err); status == http.StatusGone || status == http.StatusBadRequest { // or the position is invalid
 		return page, mirror.ErrMissed
 	}
 	return page, err

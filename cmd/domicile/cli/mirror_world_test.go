@@ -16,27 +16,27 @@ import (
 	"domicile/test/postgres"
 )
 
-// saas is a region with the organization acme, and an application's database.
-type saas struct {
+// mirrorFixture is a region with the organization acme, and an application's database.
+type mirrorFixture struct {
 	*shell
 	server   *postgres.Server
 	database string
-	to       string // file with its URL
+	urlFile  string // file with its URL
 	acme     string // id
 }
 
-func newSaaS(t *testing.T, server *postgres.Server, database string) *saas {
-	s := &saas{shell: newShell(t), server: server, database: "postgres"}
-	s.sql("CREATE DATABASE " + database)
-	s.database, s.to = database, writeFile(t, "postgres-url", server.URL("postgres", database)+"\r\n")
+func newMirrorFixture(t *testing.T, server *postgres.Server, database string) *mirrorFixture {
+	s := &mirrorFixture{shell: newShell(t), server: server, database: "postgres"}
+	s.mustQuery("CREATE DATABASE " + database)
+	s.database, s.urlFile = database, writeFile(t, "postgres-url", server.URL("postgres", database)+"\r\n")
 	var acme api.Organization
-	s.json(&acme, "org", "create", "acme", "--domain", "acme.example", "--reference-id", "customer-7")
+	s.runJSON(&acme, "org", "create", "acme", "--domain", "acme.example", "--reference-id", "customer-7")
 	s.acme = acme.ID
 	return s
 }
 
 // query returns the rows of the last of some statements as text.
-func (s *saas) query(statements string) (string, error) {
+func (s *mirrorFixture) query(statements string) (string, error) {
 	conn, err := pgx.Connect(s.t.Context(), s.server.URL("postgres", s.database))
 	if err != nil {
 		return "", err
@@ -57,7 +57,7 @@ func (s *saas) query(statements string) (string, error) {
 	return strings.Join(rows, "; "), nil
 }
 
-func (s *saas) sql(statements string) string {
+func (s *mirrorFixture) mustQuery(statements string) string {
 	s.t.Helper()
 	rows, err := s.query(statements)
 	if err != nil {
@@ -66,15 +66,15 @@ func (s *saas) sql(statements string) string {
 	return rows
 }
 
-func (s *saas) has(query, want string) {
+func (s *mirrorFixture) wantRows(query, want string) {
 	s.t.Helper()
-	if got := s.sql(query); got != want {
+	if got := s.mustQuery(query); got != want {
 		s.t.Errorf("%s\n got %s\nwant %s", query, got, want)
 	}
 }
 
-// gets is has for a mirror that runs beside the test.
-func (s *saas) gets(query, want string) {
+// waitForRows is has for a mirror that runs beside the test.
+func (s *mirrorFixture) waitForRows(query, want string) {
 	s.t.Helper()
 	for end := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
 		got, err := s.query(query)
@@ -88,26 +88,26 @@ func (s *saas) gets(query, want string) {
 }
 
 // catchUp runs a mirror once, and returns its log.
-func (s *saas) catchUp(args ...string) string {
+func (s *mirrorFixture) catchUp(args ...string) string {
 	s.t.Helper()
-	return s.run(append([]string{"mirror", "--once", "--to-file", s.to}, args...)...)
+	return s.run(append([]string{"mirror", "--once", "--to-file", s.urlFile}, args...)...)
 }
 
-// follows is catchUp where events must be enough.
-func (s *saas) follows(args ...string) {
+// catchUpFromEvents is catchUp where events must be enough.
+func (s *mirrorFixture) catchUpFromEvents(args ...string) {
 	s.t.Helper()
 	if log := s.catchUp(args...); strings.Contains(log, "snapshot") {
 		s.t.Errorf("the mirror did not go on where it was:\n%s", log)
 	}
 }
 
-func (s *saas) refused(part string, args ...string) {
+func (s *mirrorFixture) wantMirrorError(part string, args ...string) {
 	s.t.Helper()
-	s.fails(1, part, append([]string{"mirror", "--once", "--to-file", s.to}, args...)...)
+	s.expectError(1, part, append([]string{"mirror", "--once", "--to-file", s.urlFile}, args...)...)
 }
 
-// isRegion compares all tables with those that a new snapshot makes.
-func (s *saas) isRegion() {
+// wantMatchesRegion compares all tables with those that a new snapshot makes.
+func (s *mirrorFixture) wantMatchesRegion() {
 	s.t.Helper()
 	s.catchUp("--schema", "fresh")
 	var differences []string
@@ -115,61 +115,61 @@ func (s *saas) isRegion() {
 		differences = append(differences, fmt.Sprintf(`SELECT 'extra', t::text FROM (TABLE domicile.%[1]s EXCEPT TABLE fresh.%[1]s) t
 			UNION ALL SELECT 'missing', t::text FROM (TABLE fresh.%[1]s EXCEPT TABLE domicile.%[1]s) t`, table))
 	}
-	s.has(strings.Join(differences, " UNION ALL "), "")
-	s.sql("DROP SCHEMA fresh CASCADE")
+	s.wantRows(strings.Join(differences, " UNION ALL "), "")
+	s.mustQuery("DROP SCHEMA fresh CASCADE")
 }
 
-// mirror runs one beside the test, and returns what stops it and tells how it ended.
-func (s *saas) mirror(address string) (stop func() error, ended <-chan struct{}) {
+// startMirror runs one beside the test, and returns what stops it and tells how it ended.
+func (s *mirrorFixture) startMirror(address string) (stop func() error, ended <-chan struct{}) {
 	ctx, cancel := context.WithCancel(s.t.Context())
-	over := make(chan struct{})
+	done := make(chan struct{})
 	var err error
 	go func() {
-		defer close(over)
-		err = s.in(ctx, address, "mirror", "--to-file", s.to)
+		defer close(done)
+		err = s.runAt(ctx, address, "mirror", "--to-file", s.urlFile)
 	}()
 	stop = func() error {
 		cancel()
-		<-over
+		<-done
 		return err
 	}
 	s.t.Cleanup(func() { _ = stop() })
-	return stop, over
+	return stop, done
 }
 
 // withKey is the same with a new key that reads events.
-func (s *saas) withKey(args ...string) *saas {
+func (s *mirrorFixture) withKey(args ...string) *mirrorFixture {
 	s.t.Helper()
 	var key api.CreatedKey
-	s.json(&key, append([]string{"key", "create", "--name", "Mirror", "--right", "events:read"}, args...)...)
+	s.runJSON(&key, append([]string{"key", "create", "--name", "Mirror", "--right", "events:read"}, args...)...)
 	other, shell := *s, *s.shell
-	other.shell, shell.file = &shell, writeFile(s.t, "key", string(key.Secret))
+	other.shell, shell.tokenFile = &shell, writeFile(s.t, "key", string(key.Secret))
 	return &other
 }
 
-// at is the same database with another cluster.
-func (s *saas) at(cluster *shell) *saas {
+// withCluster is the same database with another cluster.
+func (s *mirrorFixture) withCluster(cluster *shell) *mirrorFixture {
 	other := *s
 	other.shell = cluster
 	return &other
 }
 
-// hire makes people of acme whose ids are their names.
-func (s *saas) hire(names ...string) (ids []directory.ResourceID) {
+// createUsers makes people of acme whose ids are their names.
+func (s *mirrorFixture) createUsers(names ...string) (ids []directory.ResourceID) {
 	for _, name := range names {
 		ids = append(ids, directory.ResourceID(name))
-		s.ledger.Must(directory.OrganizationID(s.acme), &command.CreateUser{ID: ids[len(ids)-1], Source: directory.SourceSCIM, UserFields: command.UserFields{
+		s.ledger.MustApply(directory.OrganizationID(s.acme), &command.CreateUser{ID: ids[len(ids)-1], Source: directory.SourceSCIM, UserFields: command.UserFields{
 			Active: true, UserName: name, UserNameKey: name, Emails: []string{name + "@acme.example"}, Attributes: `{"title":"Engineer"}`,
 		}})
 	}
 	return ids
 }
 
-// miss lets the events that a mirror has not read expire.
-func (s *saas) miss() {
+// expireEvents lets the events that a mirror has not read expire.
+func (s *mirrorFixture) expireEvents() {
 	s.ledger.Advance(31 * 24 * time.Hour)
 	s.run("org", "update", "acme", "--name", "Acme "+s.ledger.Now().Format(time.DateOnly))
 }
 
-// asksForEvents reports whether a request is for a page of the feed.
-func asksForEvents(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/events") }
+// isEventsRequest reports whether a request is for a page of the feed.
+func isEventsRequest(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/events") }

@@ -17,68 +17,68 @@ import (
 // newMoveCommand has the single steps of a move: for owners, and for when no machine reaches both clusters.
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := noun[api.MoveStatus]{target: t, table: moveTable}
-	return group("move", "The steps of an organization's move to another cluster; org move takes them all", t,
-		show(n, "get", do.GetMove, "Show how far a move is, and what has to be done after it"),
+	n := resource[api.MoveStatus]{target: t, table: moveTable}
+	return newCommandGroup("move", "The steps of an organization's move to another cluster; org move takes them all", t,
+		newShowCommand(n, "get", do.GetMove, "Show how far a move is, and what has to be done after it"),
 		newMoveDestinationCommand(t),
-		moveStepWith(n, "request", do.RequestMove, "to", "`file` that move destination wrote at the other cluster"),
-		show(n, "consent", do.ConsentToMove, "Consent to a move, with a key that an owner created"),
-		say(t, "cancel", do.CancelMove, "", "No move of %s is under way now."),
-		show(n, "freeze", do.FreezeMove, ""),
-		show(n, "unfreeze", do.UnfreezeMove, "Let a frozen organization take writes again, if it has not arrived in the other cluster"),
+		newMoveStepCommand(n, "request", do.RequestMove, "to", "`file` that move destination wrote at the other cluster"),
+		newShowCommand(n, "consent", do.ConsentToMove, "Consent to a move, with a key that an owner created"),
+		newActionCommand(t, "cancel", do.CancelMove, "", "No move of %s is under way now."),
+		newShowCommand(n, "freeze", do.FreezeMove, ""),
+		newShowCommand(n, "unfreeze", do.UnfreezeMove, "Let a frozen organization take writes again, if it has not arrived in the other cluster"),
 		newMoveArchiveCommand(t), newMoveImportCommand(t),
-		moveStepWith(n, "finish", do.FinishMove, "receipt", "`file` that move import wrote at the other cluster"),
-		say(t, "discard", do.DeleteArchiveParts, "", "No parts of %s wait here now."),
+		newMoveStepCommand(n, "finish", do.FinishMove, "receipt", "`file` that move import wrote at the other cluster"),
+		newActionCommand(t, "discard", do.DeleteArchiveParts, "", "No parts of %s wait here now."),
 	)
 }
 
-// moveStepWith is a step whose request is a file from the other cluster.
-func moveStepWith[In any](n noun[api.MoveStatus], verb string, o api.Operation[In, api.MoveStatus], flag, usage string) *cobra.Command {
-	cmd := &cobra.Command{Use: use(verb, o.Row), Short: o.Summary, Args: Arguments(cobra.ExactArgs(1))}
+// newMoveStepCommand is a step whose request is a file from the other cluster.
+func newMoveStepCommand[In any](n resource[api.MoveStatus], verb string, o api.Operation[In, api.MoveStatus], flag, usage string) *cobra.Command {
+	cmd := &cobra.Command{Use: usageLine(verb, o.Spec), Short: o.Summary, Args: ValidateArgs(cobra.ExactArgs(1))}
 	file := cmd.Flags().String(flag, "", usage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *file == "" {
 			return Usagef("say which file: --%s FILE", flag)
 		}
-		in, err := readCarried[In](cmd, *file)
+		in, err := readMoveFile[In](cmd, *file)
 		if err != nil {
 			return err
 		}
-		return n.show(cmd, o.Row, args, in)
+		return n.show(cmd, o.Spec, args, in)
 	}
 	return cmd
 }
 
-// readCarried reads a small JSON file that another cluster produced.
-func readCarried[T any](cmd *cobra.Command, file string) (*T, error) {
-	text, err := textfile.ReadOr(file, cmd.InOrStdin())
+// readMoveFile reads a small JSON file that another cluster produced.
+func readMoveFile[T any](cmd *cobra.Command, file string) (*T, error) {
+	data, err := textfile.ReadFileOrStdin(file, cmd.InOrStdin())
 	if err != nil {
 		return nil, err
 	}
-	if err := textfile.CheckJSON(text); err != nil {
+	if err := textfile.CheckJSON(data); err != nil {
 		return nil, fmt.Errorf("%s %w", file, err)
 	}
-	carried := new(T)
-	if json.Unmarshal(text, carried) != nil {
+	value := new(T)
+	if json.Unmarshal(data, value) != nil {
 		return nil, fmt.Errorf("%s is not the file that the other cluster wrote for this", file)
 	}
-	return carried, nil
+	return value, nil
 }
 
 func moveTable(move *api.MoveStatus) table {
 	rows := [][]string{{"state", move.State}}
 	if other := move.Other; other != nil {
-		rows = append(rows, []string{"since", dayOrNever(move.Modified)}, []string{"other cluster", other.Region + "/" + other.Cluster + " at " + other.URL})
+		rows = append(rows, []string{"since", formatTimeOrNever(move.Modified)}, []string{"other cluster", other.Region + "/" + other.Cluster + " at " + other.URL})
 	}
-	return withTasks(rows, move.Tasks)
+	return tableWithTasks(rows, move.Tasks)
 }
 
 func (t *target) printArrival(cmd *cobra.Command, a *api.Arrival) error {
 	rows := [][]string{{"outcome", a.Outcome}, {"id", a.ID}, {"slug", a.Slug}, {"users", fmt.Sprint(a.Users)}}
-	return t.print(cmd.OutOrStdout(), a, withTasks(rows, a.Tasks))
+	return t.print(cmd.OutOrStdout(), a, tableWithTasks(rows, a.Tasks))
 }
 
-func withTasks(rows [][]string, tasks []api.MoveTask) table {
+func tableWithTasks(rows [][]string, tasks []api.MoveTask) table {
 	for _, task := range tasks {
 		when := map[bool]string{true: "before the move: ", false: "to do: "}[task.Before]
 		rows = append(rows, []string{when + task.Who, task.What + " " + task.Value})
@@ -88,12 +88,12 @@ func withTasks(rows [][]string, tasks []api.MoveTask) table {
 
 func newMoveDestinationCommand(t *target) *cobra.Command {
 	o := api.Do.GetDestination
-	cmd := commandFor("destination", o.Row, "Print what another cluster needs to move an organization here", func(cmd *cobra.Command, args []string, in any) error {
-		here, err := call(t, cmd, o, args, in)
+	cmd := newOperationCommand("destination", o.Spec, "Print what another cluster needs to move an organization here", func(cmd *cobra.Command, args []string, in any) error {
+		destination, err := callOperation(t, cmd, o, args, in)
 		if err != nil {
 			return err
 		}
-		return printJSON(cmd.OutOrStdout(), here)
+		return printJSON(cmd.OutOrStdout(), destination)
 	})
 	cmd.Example = "domicile move destination >eu.json"
 	return cmd
@@ -101,7 +101,7 @@ func newMoveDestinationCommand(t *target) *cobra.Command {
 
 func newMoveArchiveCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "archive ORGANIZATION", Short: "Write the archive of an organization, encrypted for the other cluster", Args: Arguments(cobra.ExactArgs(1)),
+		Use: "archive ORGANIZATION", Short: "Write the archive of an organization, encrypted for the other cluster", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile move archive acme --out acme.archive\ndomicile move archive acme --since acme.archive --out final.archive",
 	}
 	out := cmd.Flags().String("out", "", "`file` to write, - for standard output")
@@ -113,10 +113,10 @@ func newMoveArchiveCommand(t *target) *cobra.Command {
 			return Usagef("say where to: --out FILE")
 		}
 		if *since != "" {
-			order.Have, err = partsIn(cmd, *since)
+			order.Have, err = listArchiveParts(cmd, *since)
 		}
 		if *copyFor != "" && err == nil {
-			order.CopyFor, err = readCarried[api.Destination](cmd, *copyFor)
+			order.CopyFor, err = readMoveFile[api.Destination](cmd, *copyFor)
 		}
 		if err != nil {
 			return err
@@ -125,25 +125,25 @@ func newMoveArchiveCommand(t *target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		body, err := c.archive(cmd.Context(), path.Base(organization), order)
+		body, err := c.openArchive(cmd.Context(), path.Base(organization), order)
 		if err != nil {
 			return err
 		}
 		defer body.Close()
-		sent := &counted{Reader: body}
-		notes, err := writeOut(cmd, *out, func(w io.Writer) error {
-			_, err := readArchive(cmd, io.TeeReader(sent, w), func(*api.Envelope) error { return nil })
+		counter := &countingReader{Reader: body}
+		messages, err := writeOutput(cmd, *out, func(w io.Writer) error {
+			_, err := readArchive(cmd, io.TeeReader(counter, w), func(*api.Envelope) error { return nil })
 			return err
 		})
 		if err != nil {
 			return err
 		}
-		return t.Done(notes, "Wrote %s to %s.", bytesOf(sent.size), *out)
+		return t.PrintResult(messages, "Wrote %s to %s.", formatBytes(counter.size), *out)
 	}
 	return cmd
 }
 
-func partsIn(cmd *cobra.Command, file string) (parts []string, err error) {
+func listArchiveParts(cmd *cobra.Command, file string) (parts []string, err error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, err
@@ -160,7 +160,7 @@ const slugUsage = "another slug, if the organization's own is taken in the new c
 
 func newMoveImportCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "import FILE", Short: "Upload an archive; if it is final, or a copy, the organization is here then", Args: Arguments(cobra.ExactArgs(1)),
+		Use: "import FILE", Short: "Upload an archive; if it is final, or a copy, the organization is here then", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Long:    "An archive that was made before the organization was frozen is uploaded and checked. Run the command again if it was interrupted.",
 		Example: "domicile move import final.archive --receipt acme.receipt",
 	}
@@ -171,17 +171,17 @@ func newMoveImportCommand(t *target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		c.forMany()
-		f, err := openOr(args[0], cmd.InOrStdin())
+		c.enableBulkMode()
+		f, err := openFileOrStdin(args[0], cmd.InOrStdin())
 		if err != nil {
 			return err
 		}
 		defer f.Close()
-		index, err := c.upload(cmd, f)
+		index, err := c.uploadArchive(cmd, f)
 		if err != nil {
 			return err
 		}
-		arrival, err := askAbout(cmd.Context(), c, api.Do.ImportArchive, "", api.Import{Index: index, Slug: *slug})
+		arrival, err := callForOrganization(cmd.Context(), c, api.Do.ImportArchive, "", api.Import{Index: index, Slug: *slug})
 		if err != nil {
 			return err
 		}

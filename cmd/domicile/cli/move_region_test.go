@@ -12,21 +12,21 @@ import (
 )
 
 func TestMove_withinARegionNamesTheCluster(t *testing.T) {
-	one, _ := newCustomer(t)
+	one, _ := newShellWithCustomer(t)
 	two := newShell(t, func(p *services.Parts) {
 		p.Region.URL, p.Identity.Cluster = "https://us2.example.com", "cluster-2"
 		p.Ledger = fsmtest.New(t, state.Identity{Region: p.Region.ID, Cluster: p.Identity.Cluster}, command.MaxLevel)
 	})
 	two.run("role", "create", "--id", "billing", "--name", "Billing")
-	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.file}
-	one.fails(1, "an owner has to consent", move...)
-	id := one.consent("us")
+	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile}
+	one.expectError(1, "an owner has to consent", move...)
+	id := one.consentToMove("us")
 	one.run(move...)
 
 	var status api.MoveStatus
-	if two.json(&status, "move", "get", "acme"); !status.WithinRegion {
+	if two.runJSON(&status, "move", "get", "acme"); !status.WithinRegion {
 		t.Errorf("the move is %+v", status)
 	}
-	one.answers(http.StatusMisdirectedRequest, "but on another cluster", http.MethodGet, "/login/acme", "")
-	one.answers(http.StatusMisdirectedRequest, "has moved to another cluster in", http.MethodPost, "/scim/v2/"+id+"/Users", "")
+	one.wantResponse(http.StatusMisdirectedRequest, "but on another cluster", http.MethodGet, "/login/acme", "")
+	one.wantResponse(http.StatusMisdirectedRequest, "has moved to another cluster in", http.MethodPost, "/scim/v2/"+id+"/Users", "")
 }

@@ -24,7 +24,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// newOtherCluster is a shell of a second cluster, in the first or second region, with the role that newCustomer uses.
+// newOtherCluster is a shell of a second cluster, in the first or second region, with the role that newShellWithCustomer uses.
 func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts)) *shell {
 	var ledger *fsmtest.Ledger
 	s := newShell(t, func(p *services.Parts) {
@@ -41,10 +41,10 @@ func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts))
 	return s
 }
 
-// consent has an owner's program consent to a move of acme, and returns the organization's id.
-func (s *shell) consent(region string) string {
+// consentToMove has an owner's program consent to a move of acme, and returns the organization's id.
+func (s *shell) consentToMove(region string) string {
 	var acme api.Organization
-	s.json(&acme, "org", "get", "acme")
+	s.runJSON(&acme, "org", "get", "acme")
 	secret, hash := seal.MintToken("dom_us_key_")
 	create := &command.CreateKey{ID: directory.KeyID(seal.NewID()), Hash: hash, KeyFields: directory.KeyFields{
 		Name: "Owner", Rights: []string{"organizations:write"}, Expires: directory.Time(s.ledger.Now().Add(time.Hour).UnixMicro()),
@@ -53,13 +53,13 @@ func (s *shell) consent(region string) string {
 		s.t.Fatal(err)
 	}
 	owner := *s
-	owner.file = writeFile(s.t, "key", secret.Reveal())
+	owner.tokenFile = writeFile(s.t, "key", secret.Reveal())
 	owner.run("move", "consent", acme.ID, "--to", region)
 	return acme.ID
 }
 
-// exported returns all that the API shows of acme, by file, but for some files.
-func (s *shell) exported(without ...string) map[string]string {
+// exportFiles returns all that the API shows of acme, by file, but for some files.
+func (s *shell) exportFiles(without ...string) map[string]string {
 	dir, files := s.t.TempDir(), make(map[string]string)
 	s.run("org", "export", "acme", "--out", dir)
 	names, _ := filepath.Glob(filepath.Join(dir, "*.json"))
@@ -71,8 +71,8 @@ func (s *shell) exported(without ...string) map[string]string {
 	return files
 }
 
-// sameFiles compares exports, but for what matches ignored.
-func sameFiles(t *testing.T, got, want map[string]string, ignored string) {
+// wantSameFiles compares exports, but for what matches ignored.
+func wantSameFiles(t *testing.T, got, want map[string]string, ignored string) {
 	t.Helper()
 	lines := func(text string) []string {
 		return strings.Split(regexp.MustCompile(ignored).ReplaceAllString(text, ""), "\n")
@@ -81,53 +81,53 @@ func sameFiles(t *testing.T, got, want map[string]string, ignored string) {
 		t.Errorf("an export of %d files", len(want))
 	}
 	for name := range want {
-		is, was := lines(got[name]), lines(want[name])
-		for i := range was {
-			if i >= len(is) || is[i] != was[i] {
-				t.Errorf("%s, line %d: %q, want %q", name, i+1, is[min(i, len(is)-1)], was[i])
+		gotLines, wantLines := lines(got[name]), lines(want[name])
+		for i := range wantLines {
+			if i >= len(gotLines) || gotLines[i] != wantLines[i] {
+				t.Errorf("%s, line %d: %q, want %q", name, i+1, gotLines[min(i, len(gotLines)-1)], wantLines[i])
 				break
 			}
 		}
 	}
 }
 
-// answers checks status and words of the answer to a request with the operator's token.
-func (s *shell) answers(status int, words, method, path, body string) {
+// wantResponse checks status and words of the answer to a request with the operator's token.
+func (s *shell) wantResponse(status int, substr, method, path, body string) {
 	s.t.Helper()
 	request, _ := http.NewRequestWithContext(s.t.Context(), method, s.url+path, strings.NewReader(body))
 	request.Host = "us.example.com"
 	request.Header.Set("Authorization", "Bearer "+testToken)
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	answer, err := http.DefaultTransport.RoundTrip(request)
+	resp, err := http.DefaultTransport.RoundTrip(request)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	if text, _ := io.ReadAll(answer.Body); answer.StatusCode != status || !strings.Contains(string(text), words) {
-		s.t.Errorf("%s %s: %s, want %d with %q in %s", method, path, answer.Status, status, words, text)
+	defer resp.Body.Close()
+	if text, _ := io.ReadAll(resp.Body); resp.StatusCode != status || !strings.Contains(string(text), substr) {
+		s.t.Errorf("%s %s: %s, want %d with %q in %s", method, path, resp.Status, status, substr, text)
 	}
 }
 
 // A move goes on wherever it is interrupted, and within a region everything is kept.
 func TestOrgMove(t *testing.T) {
-	one, _ := newCustomer(t)
+	one, _ := newShellWithCustomer(t)
 	two := newOtherCluster(t, 0)
-	one.fails(2, "say where to", "org", "move", "acme")
-	one.fails(1, "an owner has to consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file", two.file)
-	id := one.consent("us")
-	before := one.exported("index", "audit", "move", "roles") // which are the region's
-	var left atomic.Int32                                     // requests until one fails
-	breaking := func(w http.ResponseWriter, _ *http.Request) bool {
+	one.expectError(2, "say where to", "org", "move", "acme")
+	one.expectError(1, "an owner has to consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile)
+	id := one.consentToMove("us")
+	before := one.exportFiles("index", "audit", "move", "roles") // which are the region's
+	var left atomic.Int32                                        // requests until one fails
+	failNth := func(w http.ResponseWriter, _ *http.Request) bool {
 		fails := left.Add(-1) == 0
 		if fails {
 			w.WriteHeader(http.StatusBadGateway)
 		}
 		return fails
 	}
-	from, to := one.behind(breaking), two.behind(breaking)
+	from, to := one.startProxy(failNth), two.startProxy(failNth)
 	for nth := int32(1); ; nth++ {
 		left.Store(nth)
-		err := one.in(t.Context(), from, "org", "move", "acme", "--to-url", to, "--to-token-file", two.file)
+		err := one.runAt(t.Context(), from, "org", "move", "acme", "--to-url", to, "--to-token-file", two.tokenFile)
 		if err == nil {
 			break
 		}
@@ -135,32 +135,32 @@ func TestOrgMove(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	sameFiles(t, two.exported(), before, `"cursor": .*`)
-	one.run("org", "move", "acme", "--to-url", two.url, "--to-token-file", two.file)
-	one.fails(1, "has moved to", "user", "invite", "acme", "late@acme.example")
-	one.answers(http.StatusServiceUnavailable, "another cluster", http.MethodPost, "/scim/v2/"+id+"/Users", "not read")
+	wantSameFiles(t, two.exportFiles(), before, `"cursor": .*`)
+	one.run("org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile)
+	one.expectError(1, "has moved to", "user", "invite", "acme", "late@acme.example")
+	one.wantResponse(http.StatusServiceUnavailable, "another cluster", http.MethodPost, "/scim/v2/"+id+"/Users", "not read")
 }
 
 // People carry files to another region, and the old one tells everybody where to go.
 func TestMove_byFiles(t *testing.T) {
-	us, _ := newCustomer(t)
+	us, _ := newShellWithCustomer(t)
 	eu := newOtherCluster(t, 1)
 	t.Chdir(t.TempDir())
-	windows := func(text string) string {
+	writeWindowsFile := func(text string) string {
 		return writeFile(t, "carried", "\ufeff"+strings.ReplaceAll(text, "\n", "\r\n"))
 	}
 	eu.run("org", "create", "acme")
-	us.run("move", "request", "acme", "--to", windows(eu.run("move", "destination")))
-	id := us.consent("eu")
+	us.run("move", "request", "acme", "--to", writeWindowsFile(eu.run("move", "destination")))
+	id := us.consentToMove("eu")
 	us.run("move", "archive", "acme", "--out", "first")
 	first, err := os.ReadFile("first")
 	if err != nil {
 		t.Fatal(err)
 	}
-	eu.fails(1, "cut off", "move", "import", writeFile(t, "half", string(first[:len(first)/2])))
-	eu.fails(1, "not the archive", "move", "import", eu.file)
-	us.fails(1, "made for eu/cluster-2", "move", "import", "first")
-	eu.fails(1, `slug "acme" is taken`, "move", "import", windows(string(first)))
+	eu.expectError(1, "cut off", "move", "import", writeFile(t, "half", string(first[:len(first)/2])))
+	eu.expectError(1, "not the archive", "move", "import", eu.tokenFile)
+	us.expectError(1, "made for eu/cluster-2", "move", "import", "first")
+	eu.expectError(1, `slug "acme" is taken`, "move", "import", writeWindowsFile(string(first)))
 	us.run("user", "invite", "acme", "late@acme.example")
 	us.run("move", "freeze", "acme")
 	us.run("move", "archive", "acme", "--since", "first", "--out", "final")
@@ -168,25 +168,25 @@ func TestMove_byFiles(t *testing.T) {
 	us.run("move", "finish", "acme", "--receipt", "acme-us.receipt", "--yes")
 	eu.run("user", "get", "acme-us", "late@acme.example")
 
-	const there = `href="https://eu.example.com/login/acme-us"`
+	const newLoginLink = `href="https://eu.example.com/login/acme-us"`
 	for _, c := range [][4]string{
 		{"https://eu.example.com/scim/v2/" + id, http.MethodPost, "/scim/v2/" + id + "/Users", "not read"},
 		{"https://eu.example.com", http.MethodPost, api.OrganizationsPath + "/" + id + "/teams", "not read"},
-		{there, http.MethodGet, "/login/acme"}, {there, http.MethodGet, "/console/acme/people"},
-		{there, http.MethodPost, "/login/start", "email=P1@acme.example"}, {there, http.MethodPost, "/login/local/mail", "email=ivy@acme.example&organization=acme"},
+		{newLoginLink, http.MethodGet, "/login/acme"}, {newLoginLink, http.MethodGet, "/console/acme/people"},
+		{newLoginLink, http.MethodPost, "/login/start", "email=P1@acme.example"}, {newLoginLink, http.MethodPost, "/login/local/mail", "email=ivy@acme.example&organization=acme"},
 	} {
-		us.answers(http.StatusMisdirectedRequest, c[0], c[1], c[2], c[3])
+		us.wantResponse(http.StatusMisdirectedRequest, c[0], c[1], c[2], c[3])
 	}
-	us.answers(http.StatusServiceUnavailable, "mail server", http.MethodPost, "/login/local/mail", "email=guest-elsewhere@acme.example")
+	us.wantResponse(http.StatusServiceUnavailable, "mail server", http.MethodPost, "/login/local/mail", "email=guest-elsewhere@acme.example")
 	us.run("org", "create", "acme")
 	us.run("user", "invite", "acme", "new@other.example")
 }
 
 func TestOrgCopy(t *testing.T) {
-	live, _ := newCustomer(t)
+	live, _ := newShellWithCustomer(t)
 	test := newOtherCluster(t, 1)
-	live.run("org", "copy", "acme", "--to-url", test.url, "--to-token-file", test.file)
-	files := test.exported()
+	live.run("org", "copy", "acme", "--to-url", test.url, "--to-token-file", test.tokenFile)
+	files := test.exportFiles()
 	for name, text := range files {
 		if found := regexp.MustCompile(`acme\.example|Zoë|Köchin|Ivy|127\.0\.0\.1`).FindString(text); found != "" {
 			t.Errorf("%s has %s", name, found)
@@ -199,31 +199,31 @@ func TestOrgCopy(t *testing.T) {
 
 // An owner deletes all that they can, and then the operator deletes the organization. Each time the commands of the manual bring it back.
 func TestOrgRestore_everything(t *testing.T) {
-	place := t.TempDir()
-	s, _ := newCustomer(t, func(p *services.Parts) {
+	location := t.TempDir()
+	s, _ := newShellWithCustomer(t, func(p *services.Parts) {
 		p.Backups = &backup.Store{
-			Place: backup.Directory{Path: place, AnyDisk: true}, Identity: admintest.Identity, Open: func(r io.Reader) (io.Reader, error) { return r, nil },
+			Location: backup.Directory{Path: location, AllowLocalDisk: true}, Identity: admintest.Identity, Open: func(r io.Reader) (io.Reader, error) { return r, nil },
 		}
 	})
 	s.run("team", "create", "acme", "--name", "Support")
 	s.run("team", "add", "acme", "Support", "ivy@acme.example")
 	s.run("team", "add", "acme", "Support", "p2@acme.example")
 	var domain api.Domain
-	s.json(&domain, "domain", "claim", "acme", "hopper.example")
-	s.dns.Set(domain.Record.Name, domain.Record.Value)
+	s.runJSON(&domain, "domain", "claim", "acme", "hopper.example")
+	s.dns.SetTXT(domain.Record.Name, domain.Record.Value)
 	s.run("domain", "verify", "acme", "hopper.example")
 	const name = "us-20261222T200000Z.backup"
-	s.run("backup", "create", "--out", filepath.Join(place, name))
-	before := s.exported("index", "audit", "sync-log", "losses")
+	s.run("backup", "create", "--out", filepath.Join(location, name))
+	before := s.exportFiles("index", "audit", "sync-log", "losses")
 
 	restore := []string{"org", "restore", "acme", "--from", name, "--yes"}
 	for _, line := range []string{"token revoke acme", "key revoke --of acme", "webhook delete --of acme", "connection delete acme"} {
 		remove := strings.Fields(line)
 		var all []struct{ ID string }
-		s.json(&all, slices.Concat(remove[:1], []string{"list"}, remove[2:])...)
-		for _, one := range all {
-			s.run(append(remove, one.ID, "--yes")...)
-			restore = append(restore, "--also", one.ID)
+		s.runJSON(&all, slices.Concat(remove[:1], []string{"list"}, remove[2:])...)
+		for _, item := range all {
+			s.run(append(remove, item.ID, "--yes")...)
+			restore = append(restore, "--also", item.ID)
 		}
 	}
 	s.run("team", "delete", "acme", "Support", "--yes")
@@ -235,10 +235,10 @@ func TestOrgRestore_everything(t *testing.T) {
 		t.Errorf("no way back in %s", out)
 	}
 	s.run("domain", "verify", "acme", "hopper.example")
-	sameFiles(t, s.exported(), before, `"(version|since|cursor|\w+_at)": .*`)
+	wantSameFiles(t, s.exportFiles(), before, `"(version|since|cursor|\w+_at)": .*`)
 
-	withLogs := s.exported("index", "audit")
+	withLogs := s.exportFiles("index", "audit")
 	s.run("org", "delete", "acme", "--yes")
 	s.run(restore[:6]...)
-	sameFiles(t, s.exported(), withLogs, `"cursor": .*`) // receivers are told to read a snapshot
+	wantSameFiles(t, s.exportFiles(), withLogs, `"cursor": .*`) // receivers are told to read a snapshot
 }

@@ -6,24 +6,24 @@ import (
 	"slices"
 )
 
-// object is a JSON object of the API whose members stay in their order, also those that this release does not know.
-type object []member
+// orderedObject is a JSON object of the API whose members stay in their order, also those that this release does not know.
+type orderedObject []objectMember
 
-type member struct {
+type objectMember struct {
 	name  string
 	value json.RawMessage
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (o *object) UnmarshalJSON(text []byte) error {
-	in := json.NewDecoder(bytes.NewReader(text))
-	_, err := in.Token() // the brace
-	for err == nil && in.More() {
-		var m member
+func (o *orderedObject) UnmarshalJSON(data []byte) error {
+	dec := json.NewDecoder(bytes.NewReader(data))
+	_, err := dec.Token() // the brace
+	for err == nil && dec.More() {
+		var m objectMember
 		var name json.Token
-		if name, err = in.Token(); err == nil {
+		if name, err = dec.Token(); err == nil {
 			m.name, _ = name.(string)
-			err = in.Decode(&m.value)
+			err = dec.Decode(&m.value)
 		}
 		*o = append(*o, m)
 	}
@@ -31,23 +31,23 @@ func (o *object) UnmarshalJSON(text []byte) error {
 }
 
 // MarshalJSON implements json.Marshaler.
-func (o object) MarshalJSON() ([]byte, error) {
-	text := []byte{'{'}
+func (o orderedObject) MarshalJSON() ([]byte, error) {
+	data := []byte{'{'}
 	for i, m := range o {
 		if i > 0 {
-			text = append(text, ',')
+			data = append(data, ',')
 		}
 		name, err := json.Marshal(m.name)
 		if err != nil {
 			return nil, err
 		}
-		text = append(append(append(text, name...), ':'), m.value...)
+		data = append(append(append(data, name...), ':'), m.value...)
 	}
-	return append(text, '}'), nil
+	return append(data, '}'), nil
 }
 
-// text returns a member: a text, or the JSON of anything else. "" is none.
-func (o object) text(name string) (text string) {
+// getString returns a member: a text, or the JSON of anything else. "" is none.
+func (o orderedObject) getString(name string) (text string) {
 	for _, m := range o {
 		if m.name == name && json.Unmarshal(m.value, &text) != nil {
 			return string(m.value)
@@ -57,23 +57,23 @@ func (o object) text(name string) (text string) {
 }
 
 // without returns the object without some members.
-func (o object) without(names ...string) object {
-	return slices.DeleteFunc(slices.Clone(o), func(m member) bool { return slices.Contains(names, m.name) })
+func (o orderedObject) without(names ...string) orderedObject {
+	return slices.DeleteFunc(slices.Clone(o), func(m objectMember) bool { return slices.Contains(names, m.name) })
 }
 
-// with returns the object with the members of another value at its end. They replace those of the same name.
-func (o object) with(value any) (object, error) {
-	text, err := json.Marshal(value)
+// merge returns the object with the members of another value at its end. They replace those of the same name.
+func (o orderedObject) merge(value any) (orderedObject, error) {
+	data, err := json.Marshal(value)
 	if err != nil {
 		return nil, err
 	}
-	var more object
-	if err := json.Unmarshal(text, &more); err != nil {
+	var extra orderedObject
+	if err := json.Unmarshal(data, &extra); err != nil {
 		return nil, err
 	}
-	names := make([]string, len(more))
-	for i := range more {
-		names[i] = more[i].name
+	names := make([]string, len(extra))
+	for i := range extra {
+		names[i] = extra[i].name
 	}
-	return append(o.without(names...), more...), nil
+	return append(o.without(names...), extra...), nil
 }

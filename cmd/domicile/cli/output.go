@@ -37,8 +37,8 @@ func ExitCode(err error) int {
 	return 1
 }
 
-// Arguments turns cobra's errors about arguments and required flags into usage errors. Every command gets its Args from here.
-func Arguments(check cobra.PositionalArgs) cobra.PositionalArgs {
+// ValidateArgs turns cobra's errors about arguments and required flags into usage errors. Every command gets its Args from here.
+func ValidateArgs(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		err := check(cmd, args)
 		if err == nil {
@@ -51,8 +51,8 @@ func Arguments(check cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
-// Parent creates a command that only has subcommands.
-func Parent(use, short string, children ...*cobra.Command) *cobra.Command {
+// NewParentCommand creates a command that only has subcommands.
+func NewParentCommand(use, short string, children ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: use, Short: short,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -67,40 +67,40 @@ func Parent(use, short string, children ...*cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// group is a parent of commands that talk to a region.
-func group(use, short string, t *target, children ...*cobra.Command) *cobra.Command {
-	cmd := Parent(use, short, children...)
-	t.flags(cmd)
+// newCommandGroup is a parent of commands that talk to a region.
+func newCommandGroup(use, short string, t *target, children ...*cobra.Command) *cobra.Command {
+	cmd := NewParentCommand(use, short, children...)
+	t.addFlags(cmd)
 	return cmd
 }
 
 // table is how an answer looks to people: rows under headers, or without headers a list of names and values.
 type table struct {
-	headers []string
-	rows    [][]string
-	none    string // printed instead of an empty table
+	headers   []string
+	rows      [][]string
+	emptyText string // printed instead of an empty table
 }
 
 // Output is a command's output format: text for people (the zero value), or JSON. Every command has the flag for it.
 type Output string
 
-const asJSON Output = "json"
+const outputJSON Output = "json"
 
-// Flag adds the flag to a command and to those below it.
-func (o *Output) Flag(cmd *cobra.Command) {
+// AddFlag adds the flag to a command and to those below it.
+func (o *Output) AddFlag(cmd *cobra.Command) {
 	cmd.PersistentFlags().VarP(o, "output", "o", "table or json")
 }
 
 // IsJSON reports whether the output is JSON.
-func (o *Output) IsJSON() bool { return *o == asJSON }
+func (o *Output) IsJSON() bool { return *o == outputJSON }
 
 // Set implements pflag.Value.
 func (o *Output) Set(text string) error {
 	switch text {
 	case "table":
 		*o = ""
-	case string(asJSON):
-		*o = asJSON
+	case string(outputJSON):
+		*o = outputJSON
 	default:
 		return errors.New("it must be table or json")
 	}
@@ -113,51 +113,51 @@ func (o *Output) String() string { return cmp.Or(string(*o), "table") }
 // Type implements pflag.Value.
 func (o *Output) Type() string { return "string" }
 
-// visible makes untrusted text safe to print on one line: it escapes characters that control the terminal, end the line or change the
+// sanitize makes untrusted text safe to print on one line: it escapes characters that control the terminal, end the line or change the
 // text direction. Joiners stay, because some languages and emoji need them.
-func visible(text string) string {
-	if !strings.ContainsFunc(text, steers) && utf8.ValidString(text) {
+func sanitize(text string) string {
+	if !strings.ContainsFunc(text, needsEscape) && utf8.ValidString(text) {
 		return text
 	}
-	var shown strings.Builder
+	var b strings.Builder
 	for i, r := range text {
 		switch _, size := utf8.DecodeRuneInString(text[i:]); {
 		case r == utf8.RuneError && size == 1:
-			fmt.Fprintf(&shown, `\x%02x`, text[i])
-		case steers(r):
-			shown.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
+			fmt.Fprintf(&b, `\x%02x`, text[i])
+		case needsEscape(r):
+			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
 		default:
-			shown.WriteRune(r)
+			b.WriteRune(r)
 		}
 	}
-	return shown.String()
+	return b.String()
 }
 
-// steers reports whether a character controls the display instead of being displayed.
-func steers(r rune) bool {
+// needsEscape reports whether a character controls the display instead of being displayed.
+func needsEscape(r rune) bool {
 	const nonJoiner, joiner = '\u200c', '\u200d'
 	return unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp) && r != nonJoiner && r != joiner
 }
 
-// visibleLines is visible for a text whose line breaks are trusted.
-func visibleLines(text string) string {
+// sanitizeLines is visible for a text whose line breaks are trusted.
+func sanitizeLines(text string) string {
 	lines := strings.Split(text, "\n")
 	for i := range lines {
-		lines[i] = visible(lines[i])
+		lines[i] = sanitize(lines[i])
 	}
 	return strings.Join(lines, "\n")
 }
 
-// Complaint is the message that a command prints for its error.
-func Complaint(err error) string { return visibleLines(err.Error()) }
+// ErrorMessage is the message that a command prints for its error.
+func ErrorMessage(err error) string { return sanitizeLines(err.Error()) }
 
 // print writes a response in the chosen format.
-func (o *Output) print(w io.Writer, answer any, t table) error {
+func (o *Output) print(w io.Writer, value any, t table) error {
 	if o.IsJSON() {
-		return printJSON(w, answer)
+		return printJSON(w, value)
 	}
 	if len(t.rows) == 0 {
-		_, err := fmt.Fprintln(w, visible(t.none))
+		_, err := fmt.Fprintln(w, sanitize(t.emptyText))
 		return err
 	}
 	tab := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
@@ -167,93 +167,93 @@ func (o *Output) print(w io.Writer, answer any, t table) error {
 	for _, row := range t.rows {
 		cells := make([]string, len(row))
 		for i := range row {
-			cells[i] = visible(row[i])
+			cells[i] = sanitize(row[i])
 		}
 		fmt.Fprintln(tab, strings.Join(cells, "\t"))
 	}
 	return tab.Flush()
 }
 
-func printJSON(w io.Writer, answer any) error {
-	text, err := legible(answer, "")
+func printJSON(w io.Writer, value any) error {
+	data, err := marshalReadable(value, "")
 	if err != nil {
 		return err
 	}
-	_, err = w.Write(append(text, '\n'))
+	_, err = w.Write(append(data, '\n'))
 	return err
 }
 
-// unescaped undoes the HTML escapes of the JSON encoder. It skips an escaped backslash, and the text after it.
-var unescaped = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
+// htmlUnescaper undoes the HTML escapes of the JSON encoder. It skips an escaped backslash, and the text after it.
+var htmlUnescaper = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
 
-// legible writes a value as JSON that people can read. Its lines after the first begin with a margin.
-func legible(value any, margin string) ([]byte, error) {
-	text, err := json.Marshal(value)
+// marshalReadable writes a value as JSON that people can read. Its lines after the first begin with a margin.
+func marshalReadable(value any, prefix string) ([]byte, error) {
+	data, err := json.Marshal(value)
 	if err != nil {
 		return nil, err
 	}
 	var indented bytes.Buffer
-	err = json.Indent(&indented, visibleJSON([]byte(unescaped.Replace(string(text)))), margin, "  ")
+	err = json.Indent(&indented, sanitizeJSON([]byte(htmlUnescaper.Replace(string(data)))), prefix, "  ")
 	return indented.Bytes(), err
 }
 
-// visibleJSON escapes the same characters as visible in JSON, without changing its value.
-func visibleJSON(text []byte) []byte {
-	var shown []byte
-	for _, r := range string(text) {
+// sanitizeJSON escapes the same characters as visible in JSON, without changing its value.
+func sanitizeJSON(data []byte) []byte {
+	var out []byte
+	for _, r := range string(data) {
 		switch {
-		case r < ' ' || !steers(r): // the encoder escapes control characters in strings
-			shown = utf8.AppendRune(shown, r)
+		case r < ' ' || !needsEscape(r): // the encoder escapes control characters in strings
+			out = utf8.AppendRune(out, r)
 		case r > 0xffff:
 			high, low := utf16.EncodeRune(r)
-			shown = fmt.Appendf(shown, `\u%04x\u%04x`, high, low)
+			out = fmt.Appendf(out, `\u%04x\u%04x`, high, low)
 		default:
-			shown = fmt.Appendf(shown, `\u%04x`, r)
+			out = fmt.Appendf(out, `\u%04x`, r)
 		}
 	}
-	return shown
+	return out
 }
 
-// Done prints the result of a command in one line.
-func (o *Output) Done(w io.Writer, format string, args ...any) error {
+// PrintResult prints the result of a command in one line.
+func (o *Output) PrintResult(w io.Writer, format string, args ...any) error {
 	text := fmt.Sprintf(format, args...)
 	if !o.IsJSON() {
-		text = visible(text)
+		text = sanitize(text)
 	}
-	return o.tell(w, text)
+	return o.printMessage(w, text)
 }
 
-// tell is Done for a text of several lines.
-func (o *Output) tell(w io.Writer, text string) error {
+// printMessage is Done for a text of several lines.
+func (o *Output) printMessage(w io.Writer, text string) error {
 	if o.IsJSON() {
 		return printJSON(w, struct {
 			Message string `json:"message"`
 		}{text})
 	}
-	_, err := fmt.Fprintln(w, visibleLines(text))
+	_, err := fmt.Fprintln(w, sanitizeLines(text))
 	return err
 }
 
-// day formats a time for lists. The Z marks it as UTC.
-func day(t time.Time) string { return t.UTC().Format("2006-01-02 15:04Z") }
+// formatTime formats a time for lists. The Z marks it as UTC.
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04Z") }
 
-// second is day with seconds, for events in quick succession.
-func second(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
+// formatTimeWithSeconds is day with seconds, for events in quick succession.
+func formatTimeWithSeconds(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
-// dayOrNever formats an optional time.
-func dayOrNever(t *time.Time) string {
+// formatTimeOrNever formats an optional time.
+func formatTimeOrNever(t *time.Time) string {
 	if t == nil {
 		return "never"
 	}
-	return day(*t)
+	return formatTime(*t)
 }
 
 // orDash shows a dash for an empty cell.
 func orDash(s string) string { return cmp.Or(s, "-") }
 
-// yesOrNo shows a boolean in a cell.
-func yesOrNo(truth bool) string {
-	if truth {
+// formatBool shows a boolean in a cell.
+func formatBool(b bool) string {
+	if b {
 		return "yes"
 	}
 	return "no"

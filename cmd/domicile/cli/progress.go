@@ -33,12 +33,12 @@ func showProgress(w io.Writer, status func() string) (stop func()) {
 }
 
 // showWaiting is showProgress for work that has no measure.
-func showWaiting(w io.Writer, what any) (stop func()) {
-	return showProgress(w, func() string { return fmt.Sprint("waiting for ", what) })
+func showWaiting(w io.Writer, subject any) (stop func()) {
+	return showProgress(w, func() string { return fmt.Sprint("waiting for ", subject) })
 }
 
-// notes writes to a command's standard error from several goroutines.
-type notes struct {
+// progressWriter writes to a command's standard error from several goroutines.
+type progressWriter struct {
 	stderr func() io.Writer
 
 	mu   sync.Mutex
@@ -46,15 +46,15 @@ type notes struct {
 }
 
 // Write implements io.Writer.
-func (n *notes) Write(p []byte) (int, error) {
+func (n *progressWriter) Write(p []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.last = time.Now()
 	return n.stderr().Write(p)
 }
 
-// waiting says why a request is retried, unless something was just written: many requests may wait for the same reason.
-func (n *notes) waiting(reason string) {
+// printWaiting says why a request is retried, unless something was just written: many requests may wait for the same reason.
+func (n *progressWriter) printWaiting(reason string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if time.Since(n.last) >= progressInterval {

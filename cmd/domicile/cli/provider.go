@@ -11,19 +11,19 @@ import (
 
 func newProviderCommand() *cobra.Command {
 	t := new(target)
-	n := noun[api.Provider]{
-		target: t, columns: "ISSUER issuer, CONNECTIONS connection_count, DISCOVERY fetched_at, KEYS keys_fetched_at, LAST MOVE", none: "No providers.",
-		computed: map[string]func(*api.Provider) string{"LAST MOVE": lastMove}, more: connectionsAndMoves,
+	n := resource[api.Provider]{
+		target: t, columns: "ISSUER issuer, CONNECTIONS connection_count, DISCOVERY fetched_at, KEYS keys_fetched_at, LAST MOVE", emptyText: "No providers.",
+		computed: map[string]func(*api.Provider) string{"LAST MOVE": formatLastEndpointMove}, extraRows: providerRows,
 	}
-	return group("provider", "Identity providers of the region, and where their endpoints moved", t,
-		list(n, "list", api.Do.ListProviders, "List identity providers"), newProviderShowCommand(n))
+	return newCommandGroup("provider", "Identity providers of the region, and where their endpoints moved", t,
+		newListCommand(n, "list", api.Do.ListProviders, "List identity providers"), newProviderShowCommand(n))
 }
 
-func newProviderShowCommand(n noun[api.Provider]) *cobra.Command {
+func newProviderShowCommand(n resource[api.Provider]) *cobra.Command {
 	return &cobra.Command{
-		Use: "show ISSUER", Short: "Show a provider, its connections and where its endpoints moved", Args: Arguments(cobra.ExactArgs(1)),
+		Use: "show ISSUER", Short: "Show a provider, its connections and where its endpoints moved", Args: ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			found, err := call(n.target, cmd, api.Do.ListProviders, nil, url.Values{"issuer": args})
+			found, err := callOperation(n.target, cmd, api.Do.ListProviders, nil, url.Values{"issuer": args})
 			if err != nil {
 				return err
 			}
@@ -35,7 +35,7 @@ func newProviderShowCommand(n noun[api.Provider]) *cobra.Command {
 	}
 }
 
-func connectionsAndMoves(p *api.Provider) [][]string {
+func providerRows(p *api.Provider) [][]string {
 	var rows [][]string
 	for _, c := range p.Connections {
 		state := "disabled"
@@ -45,18 +45,18 @@ func connectionsAndMoves(p *api.Provider) [][]string {
 		rows = append(rows, []string{"connection", c.ID + " of " + c.Organization + ", " + state})
 	}
 	for i := range p.Moves {
-		rows = append(rows, []string{"moved", moved(&p.Moves[i])})
+		rows = append(rows, []string{"moved", formatEndpointMove(&p.Moves[i])})
 	}
 	return rows
 }
 
-func lastMove(p *api.Provider) string {
+func formatLastEndpointMove(p *api.Provider) string {
 	if len(p.Moves) == 0 {
 		return "-"
 	}
-	return moved(&p.Moves[0])
+	return formatEndpointMove(&p.Moves[0])
 }
 
-func moved(m *api.Move) string {
-	return fmt.Sprintf("%s  %s: %s to %s", day(m.At), m.Endpoint, orDash(m.From), orDash(m.To))
+func formatEndpointMove(m *api.Move) string {
+	return fmt.Sprintf("%s  %s: %s to %s", formatTime(m.At), m.Endpoint, orDash(m.From), orDash(m.To))
 }

@@ -17,8 +17,8 @@ func TestProvider(t *testing.T) {
 		t.Fatalf("an empty list is %q", out)
 	}
 	s.run("org", "create", "acme")
-	var made api.Connection
-	s.json(&made, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method", "private_key_jwt")
+	var created api.Connection
+	s.runJSON(&created, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method", "private_key_jwt")
 	fetched := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	for _, put := range []*command.PutProvider{
 		{Document: directory.ProviderKeys, Text: "{}", Fetched: directory.Time(fetched.UnixMicro())},
@@ -28,35 +28,35 @@ func TestProvider(t *testing.T) {
 		},
 	} {
 		put.Issuer = issuer.URL
-		s.ledger.Must("", put)
+		s.ledger.MustApply("", put)
 	}
 	const move = "2026-11-22 12:00Z jwks_uri: one.example to two.example"
-	if out := squeezed(s.run("provider", "list")); !strings.Contains(out, issuer.URL+" 1 2026-11-22 12:00Z 2026-11-22 12:00Z "+move) {
+	if out := collapseSpaces(s.run("provider", "list")); !strings.Contains(out, issuer.URL+" 1 2026-11-22 12:00Z 2026-11-22 12:00Z "+move) {
 		t.Fatalf("listed\n%s", out)
 	}
-	out := squeezed(s.run("provider", "show", issuer.URL))
-	for _, row := range []string{"issuer " + issuer.URL, "keys 2026-11-22 12:00Z", "connections 1", "connection " + made.ID + " of ", ", enabled moved " + move} {
+	out := collapseSpaces(s.run("provider", "show", issuer.URL))
+	for _, row := range []string{"issuer " + issuer.URL, "keys 2026-11-22 12:00Z", "connections 1", "connection " + created.ID + " of ", ", enabled moved " + move} {
 		if !strings.Contains(out, row) {
 			t.Errorf("no %q in\n%s", row, out)
 		}
 	}
-	var shown api.Provider
-	if s.json(&shown, "provider", "show", issuer.URL); len(shown.Moves) != 1 || shown.ConnectionCount != 1 {
-		t.Errorf("shown %+v", shown)
+	var got api.Provider
+	if s.runJSON(&got, "provider", "show", issuer.URL); len(got.Moves) != 1 || got.ConnectionCount != 1 {
+		t.Errorf("shown %+v", got)
 	}
-	s.fails(1, "keeps nothing of https://unknown.example", "provider", "show", "https://unknown.example")
-	s.fails(2, "usage", "provider", "show")
+	s.expectError(1, "keeps nothing of https://unknown.example", "provider", "show", "https://unknown.example")
+	s.expectError(2, "usage", "provider", "show")
 }
 
 func TestConnection_algorithm(t *testing.T) {
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	s.run("org", "create", "acme")
-	var made api.Connection
-	s.json(&made, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method", "private_key_jwt")
-	s.fails(2, "either --accept or --any", "connection", "algorithm", "acme", made.ID)
-	s.fails(2, "either --accept or --any", "connection", "algorithm", "acme", made.ID, "--any", "--accept", "ES256")
-	s.fails(1, "has not offered ES256", "connection", "algorithm", "acme", made.ID, "--accept", "ES256")
-	if out := squeezed(s.run("connection", "algorithm", "acme", made.ID, "--any")); !strings.Contains(out, "algorithm - algorithm offered - ") {
+	var created api.Connection
+	s.runJSON(&created, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method", "private_key_jwt")
+	s.expectError(2, "either --accept or --any", "connection", "algorithm", "acme", created.ID)
+	s.expectError(2, "either --accept or --any", "connection", "algorithm", "acme", created.ID, "--any", "--accept", "ES256")
+	s.expectError(1, "has not offered ES256", "connection", "algorithm", "acme", created.ID, "--accept", "ES256")
+	if out := collapseSpaces(s.run("connection", "algorithm", "acme", created.ID, "--any")); !strings.Contains(out, "algorithm - algorithm offered - ") {
 		t.Fatalf("shown\n%s", out)
 	}
 }

@@ -14,31 +14,31 @@ import (
 func TestSettings(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	out := squeezed(s.run("settings", "set", "--plan", "basic=sign-in", "--plan", "business=sign-in+scim", "--plan", "none=", "--default-plan", "basic"))
+	out := collapseSpaces(s.run("settings", "set", "--plan", "basic=sign-in", "--plan", "business=sign-in+scim", "--plan", "none=", "--default-plan", "basic"))
 	for _, row := range []string{"plans basic=sign-in, business=sign-in+scim, none= ", "request rate no limit ", "new scim active "} {
 		if !strings.Contains(out, row) {
 			t.Fatalf("no %q in\n%s", row, out)
 		}
 	}
 	var got api.Settings
-	s.json(&got, "settings", "get")
+	s.runJSON(&got, "settings", "get")
 	if len(got.Plans) != 3 || got.DefaultPlan != "basic" || got.RequestRate != -1 || got.Version == 0 {
 		t.Fatalf("got %+v", got)
 	}
-	s.fails(1, `the plan "basic" does not include SCIM`, "token", "create", "acme")
+	s.expectError(1, `the plan "basic" does not include SCIM`, "token", "create", "acme")
 	s.run("org", "update", "acme", "--plan", "business")
 	s.run("token", "create", "acme")
-	s.fails(1, "is the plan of organization acme", "settings", "set", "--plan", "basic=sign-in")
-	s.fails(2, "--plan must be", "settings", "set", "--plan", "basic")
-	s.fails(2, "--plan must be", "settings", "set", "--plan", "basic=mail")
-	s.fails(1, "new_scim must be", "settings", "set", "--new-scim", "on")
+	s.expectError(1, "is the plan of organization acme", "settings", "set", "--plan", "basic=sign-in")
+	s.expectError(2, "--plan must be", "settings", "set", "--plan", "basic")
+	s.expectError(2, "--plan must be", "settings", "set", "--plan", "basic=mail")
+	s.expectError(1, "new_scim must be", "settings", "set", "--new-scim", "on")
 	s.run("org", "update", "acme", "--plan", "")
-	s.fails(2, "--provider-port must be a number", "settings", "set", "--provider-port", "https")
-	if out := squeezed(s.run("settings", "set", "--provider-port", "8443,9443")); !strings.Contains(out, "provider ports 8443, 9443 ") {
+	s.expectError(2, "--provider-port must be a number", "settings", "set", "--provider-port", "https")
+	if out := collapseSpaces(s.run("settings", "set", "--provider-port", "8443,9443")); !strings.Contains(out, "provider ports 8443, 9443 ") {
 		t.Fatalf("set\n%s", out)
 	}
 	s.run("settings", "set", "--plan=", "--default-plan=", "--provider-port=")
-	if s.json(&got, "settings", "get"); len(got.Plans) != 0 || len(got.ProviderPorts) != 0 {
+	if s.runJSON(&got, "settings", "get"); len(got.Plans) != 0 || len(got.ProviderPorts) != 0 {
 		t.Fatalf("left %+v", got)
 	}
 }
@@ -46,22 +46,22 @@ func TestSettings(t *testing.T) {
 func TestOrg_provisioning(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization
-	s.json(&org, "org", "create", "acme", "--scim", "off", "--scim-principal", "Okta", "--scim-token-mode", "single", "--delete-policy", "deactivate")
+	s.runJSON(&org, "org", "create", "acme", "--scim", "off", "--scim-principal", "Okta", "--scim-token-mode", "single", "--delete-policy", "deactivate")
 	if org.SCIM != "off" || org.SCIMBase != "" || org.Principal != "Okta" || org.TokenMode != "single" || org.DeletePolicy != "deactivate" {
 		t.Fatalf("made %+v", org)
 	}
-	s.fails(1, "before single sign-on is set up", "org", "update", "acme", "--scim", "active")
+	s.expectError(1, "before single sign-on is set up", "org", "update", "acme", "--scim", "active")
 	s.run("settings", "set", "--scim-without-sign-in")
-	if out := s.run("org", "update", "acme", "--scim", "active", "--scim-paused"); !strings.Contains(squeezed(out), "scim active ") || !strings.Contains(squeezed(out), "scim paused yes ") {
+	if out := s.run("org", "update", "acme", "--scim", "active", "--scim-paused"); !strings.Contains(collapseSpaces(out), "scim active ") || !strings.Contains(collapseSpaces(out), "scim paused yes ") {
 		t.Fatalf("updated to\n%s", out)
 	}
-	s.json(&org, "org", "update", "acme", "--scim-paused=false")
+	s.runJSON(&org, "org", "update", "acme", "--scim-paused=false")
 	if org.SCIMPaused || org.SCIMBase == "" {
 		t.Fatalf("resumed as %+v", org)
 	}
 	var first, second api.CreatedScimToken
-	s.json(&first, "token", "create", "acme")
-	s.json(&second, "token", "create", "acme")
+	s.runJSON(&first, "token", "create", "acme")
+	s.runJSON(&second, "token", "create", "acme")
 	if len(second.Voided) != 1 || second.Voided[0] != first.ID {
 		t.Fatalf("voided %v", second.Voided)
 	}
@@ -73,20 +73,20 @@ func TestScimClient(t *testing.T) {
 	if out := s.run("scim-client", "list", "acme"); out != "No clients.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
-	var made api.CreatedScimClient
-	s.json(&made, "scim-client", "create", "acme", "--name", "Okta", "--redirect-uri", "https://idp.example/back")
-	if made.Secret == "" || made.TokenURL == "" {
-		t.Fatalf("made %+v", made)
+	var created api.CreatedScimClient
+	s.runJSON(&created, "scim-client", "create", "acme", "--name", "Okta", "--redirect-uri", "https://idp.example/back")
+	if created.Secret == "" || created.TokenURL == "" {
+		t.Fatalf("made %+v", created)
 	}
-	if list := s.run("scim-client", "list", "acme"); strings.Contains(list, string(made.Secret)) || !strings.Contains(list, "Okta  https://idp.example/back") {
+	if list := s.run("scim-client", "list", "acme"); strings.Contains(list, string(created.Secret)) || !strings.Contains(list, "Okta  https://idp.example/back") {
 		t.Fatalf("listed\n%s", list)
 	}
-	if out := s.run("scim-client", "approve", "acme", made.ID); !strings.HasPrefix(out, "code     ") {
+	if out := s.run("scim-client", "approve", "acme", created.ID); !strings.HasPrefix(out, "code     ") {
 		t.Fatalf("approved\n%s", out)
 	}
-	s.fails(1, "redirect URI", "scim-client", "create", "acme", "--redirect-uri", "http://idp.example")
-	s.run("scim-client", "delete", "acme", made.ID)
-	s.fails(1, "there is no OAuth client", "scim-client", "delete", "acme", made.ID)
+	s.expectError(1, "redirect URI", "scim-client", "create", "acme", "--redirect-uri", "http://idp.example")
+	s.run("scim-client", "delete", "acme", created.ID)
+	s.expectError(1, "there is no OAuth client", "scim-client", "delete", "acme", created.ID)
 }
 
 func TestSchema(t *testing.T) {
@@ -94,27 +94,27 @@ func TestSchema(t *testing.T) {
 	s.run("org", "create", "acme")
 	const urn = "urn:example:scim:schemas:Badge:1.0:User"
 	file := writeFile(t, "badge.json", `{"id":"`+urn+`","name":"Badge","attributes":[{"name":"number","type":"string"}]}`)
-	s.fails(1, "resource", "schema", "put", "acme", file)
+	s.expectError(1, "resource", "schema", "put", "acme", file)
 	s.run("schema", "put", "acme", file, "--resource", "User")
 	if list := s.run("schema", "list", "acme"); !strings.Contains(list, urn+"  Badge  User      1") {
 		t.Fatalf("listed\n%s", list)
 	}
 	got := s.run("schema", "get", "acme", urn)
-	if _, complaint, code := s.bare(got, "schema", "put", "acme", "-", "--url", s.url, "--token-file", s.file); code != 0 {
-		t.Fatalf("what was read cannot be put back: %s\n%s", complaint, got)
+	if _, stderr, code := s.runRaw(got, "schema", "put", "acme", "-", "--url", s.url, "--token-file", s.tokenFile); code != 0 {
+		t.Fatalf("what was read cannot be put back: %s\n%s", stderr, got)
 	}
-	s.fails(1, "has no id", "schema", "put", "acme", writeFile(t, "empty.json", "{}"))
-	s.fails(1, "must hold a JSON object", "schema", "put", "acme", writeFile(t, "list.json", "[]"))
-	s.fails(1, "no such file", "schema", "put", "acme", file+".none")
+	s.expectError(1, "has no id", "schema", "put", "acme", writeFile(t, "empty.json", "{}"))
+	s.expectError(1, "must hold a JSON object", "schema", "put", "acme", writeFile(t, "list.json", "[]"))
+	s.expectError(1, "no such file", "schema", "put", "acme", file+".none")
 	s.run("schema", "delete", "acme", urn)
-	s.fails(1, "there is no schema", "schema", "get", "acme", urn)
+	s.expectError(1, "there is no schema", "schema", "get", "acme", urn)
 }
 
 func TestUser(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	var ann api.UserWithGroups
-	s.json(&ann, "user", "invite", "acme", "ann@acme.example", "--name", "Ann")
+	s.runJSON(&ann, "user", "invite", "acme", "ann@acme.example", "--name", "Ann")
 	if list := s.run("user", "list", "acme", "--source", "invited", "--prefix", "AN"); !strings.Contains(list, "ann@acme.example  Ann           invited  yes") {
 		t.Fatalf("listed\n%s", list)
 	}
@@ -124,14 +124,14 @@ func TestUser(t *testing.T) {
 	if out := s.run("user", "convert", "acme", ann.ID, "--to", "scim"); out != "converted  1\n" {
 		t.Fatalf("converted %q", out)
 	}
-	s.fails(1, "identity provider provisions this user", "user", "delete", "acme", ann.ID)
+	s.expectError(1, "identity provider provisions this user", "user", "delete", "acme", ann.ID)
 	s.run("user", "convert", "acme", ann.ID, "--to", "invited")
 	if out := s.run("user", "rename", "acme", "--dry-run"); out != "Every user has the address as name already.\n" {
 		t.Fatalf("planned %q", out)
 	}
 	s.run("user", "rename", "acme", "--yes")
-	s.fails(2, "--dry-run", "user", "rename", "acme")
-	s.fails(2, "--to must be", "user", "convert", "acme", ann.ID)
+	s.expectError(2, "--dry-run", "user", "rename", "acme")
+	s.expectError(2, "--to must be", "user", "convert", "acme", ann.ID)
 	s.run("user", "delete", "acme", ann.ID)
 	if list := s.run("user", "deleted", "acme"); !strings.Contains(list, "ann@acme.example  invited") {
 		t.Fatalf("listed\n%s", list)
@@ -142,9 +142,9 @@ func TestUser(t *testing.T) {
 	s.run("user", "restore", "acme", ann.ID)
 	s.run("user", "delete", "acme", ann.ID)
 	s.run("user", "erase", "acme", ann.ID)
-	s.fails(1, "there is no deleted user", "user", "erase", "acme", ann.ID)
+	s.expectError(1, "there is no deleted user", "user", "erase", "acme", ann.ID)
 	s.run("user", "invite", "acme", "bob@acme.example")
-	s.fails(1, "is taken", "user", "invite", "acme", "BOB@acme.example")
+	s.expectError(1, "is taken", "user", "invite", "acme", "BOB@acme.example")
 }
 
 func TestUserInvite_toTeams(t *testing.T) {
@@ -156,8 +156,8 @@ func TestUserInvite_toTeams(t *testing.T) {
 	if out := s.run("user", "list", "acme", "--team", "Payments", "--search", "ANN"); !strings.Contains(out, "ann@acme.example") || strings.Contains(out, "bob") {
 		t.Errorf("listed\n%s", out)
 	}
-	s.fails(1, "less than a minute ago", "user", "reinvite", "acme", "ann@acme.example")
-	s.fails(2, "needs a --team", "user", "invite", "acme", "eve@acme.example", "--team-role", "member")
+	s.expectError(1, "less than a minute ago", "user", "reinvite", "acme", "ann@acme.example")
+	s.expectError(2, "needs a --team", "user", "invite", "acme", "eve@acme.example", "--team-role", "member")
 }
 
 func TestSyncLog(t *testing.T) {
@@ -165,7 +165,7 @@ func TestSyncLog(t *testing.T) {
 	s.run("org", "create", "acme")
 	s.run("user", "invite", "acme", "ann@acme.example")
 	var rows []api.SyncRow
-	s.json(&rows, "sync-log", "list", "acme", "--user", "ann@acme.example", "--outcome", "ok")
+	s.runJSON(&rows, "sync-log", "list", "acme", "--user", "ann@acme.example", "--outcome", "ok")
 	if len(rows) != 1 || rows[0].Method != "POST" || rows[0].Actor != "operator" {
 		t.Fatalf("listed %+v", rows)
 	}
@@ -180,30 +180,30 @@ func TestSyncLog(t *testing.T) {
 	if !strings.Contains(out, "would POST  User bob@acme.example: ") || !strings.HasPrefix(out, "status      201\n") {
 		t.Fatalf("it would\n%s", out)
 	}
-	var again api.ScimRehearsal
-	s.json(&again, "sync-log", "replay", "acme", rows[0].ID)
-	if again.Status != http.StatusCreated { // the identity provider's user would take the place of somebody who has not come
-		t.Fatalf("replayed %+v", again)
+	var replayed api.ScimRehearsal
+	s.runJSON(&replayed, "sync-log", "replay", "acme", rows[0].ID)
+	if replayed.Status != http.StatusCreated { // the identity provider's user would take the place of somebody who has not come
+		t.Fatalf("replayed %+v", replayed)
 	}
-	s.fails(1, "no row", "sync-log", "replay", "acme", "x")
-	s.fails(1, "no row", "sync-log", "get", "acme", "9.9")
-	s.fails(2, "--limit", "sync-log", "list", "acme", "--limit", "-1")
+	s.expectError(1, "no row", "sync-log", "replay", "acme", "x")
+	s.expectError(1, "no row", "sync-log", "get", "acme", "9.9")
+	s.expectError(2, "--limit", "sync-log", "list", "acme", "--limit", "-1")
 }
 
-func TestEvery_followsThePages(t *testing.T) {
-	asked := 0
+func TestPagination_fetchesPagesUpToLimit(t *testing.T) {
+	requests := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked++
-		answer := map[string]string{"": `{"rows":[1,2],"next_page_token":"a"}`, "a": `{"rows":[3],"next_page_token":"b"}`, "b": `{"rows":[]}`}
-		_, _ = w.Write([]byte(answer[r.URL.Query().Get("page_token")]))
+		requests++
+		pages := map[string]string{"": `{"rows":[1,2],"next_page_token":"a"}`, "a": `{"rows":[3],"next_page_token":"b"}`, "b": `{"rows":[]}`}
+		_, _ = w.Write([]byte(pages[r.URL.Query().Get("page_token")]))
 	}))
 	defer server.Close()
 	c := newClient(server.URL, seal.NewSecret("x"))
 	for limit, want := range map[int][2]int{0: {3, 3}, 2: {2, 1}, 3: {3, 2}} {
-		asked = 0
-		rows, err := every[int](t.Context(), c, "/list", "rows", url.Values{"q": {"x"}}, limit)
-		if err != nil || len(rows) != want[0] || asked != want[1] {
-			t.Errorf("limit %d: %v after %d requests, %v", limit, rows, asked, err)
+		requests = 0
+		rows, err := listAll[int](t.Context(), c, "/list", "rows", url.Values{"q": {"x"}}, limit)
+		if err != nil || len(rows) != want[0] || requests != want[1] {
+			t.Errorf("limit %d: %v after %d requests, %v", limit, rows, requests, err)
 		}
 	}
 }

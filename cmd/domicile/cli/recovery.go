@@ -17,35 +17,35 @@ import (
 
 func newOrgRestoreCommand(t *target) *cobra.Command {
 	o := api.Do.RecoverOrganization
-	var look, yes bool
-	cmd := commandFor("restore", o.Row, "Bring an organization back to what a backup has of it", func(cmd *cobra.Command, args []string, in any) error {
+	var dryRun, yes bool
+	cmd := newOperationCommand("restore", o.Spec, "Bring an organization back to what a backup has of it", func(cmd *cobra.Command, args []string, in any) error {
 		body := make(map[string]any)
-		if given, ok := in.(map[string]any); ok {
-			maps.Copy(body, given)
+		if fields, ok := in.(map[string]any); ok {
+			maps.Copy(body, fields)
 		}
-		planned, err := restored(t, cmd, api.Do.PreviewRecovery, args, body)
+		plan, err := sendRecovery(t, cmd, api.Do.PreviewRecovery, args, body)
 		if err != nil {
 			return err
 		}
-		if look {
-			return t.printRecovery(cmd, &planned, "possible")
+		if dryRun {
+			return t.printRecovery(cmd, &plan, "possible")
 		}
-		if err := agreeTo(cmd, t, &planned, yes); err != nil {
+		if err := confirmRecovery(cmd, t, &plan, yes); err != nil {
 			return err
 		}
-		body["backup"] = planned.Backup.Name // a time may select another backup by now
+		body["backup"] = plan.Backup.Name // a time may select another backup by now
 		for total := (api.Recovered{}); ; {
-			did, err := restored(t, cmd, o, args, body)
+			result, err := sendRecovery(t, cmd, o, args, body)
 			if err != nil {
 				return err
 			}
-			next := merged(total, did)
+			next := mergeRecovery(total, result)
 			if next.Undo != total.Undo || next.Undo != "" && len(next.UndoAlso) > len(total.UndoAlso) {
 				body["without_undo"] = true
 				cmd.PrintErrf("To undo this: %s\n", undoCommand(args[0], &next))
 			}
 			if total = next; total.Left == 0 {
-				return errors.Join(t.printRecovery(cmd, &total, "done"), incomplete(&total))
+				return errors.Join(t.printRecovery(cmd, &total, "done"), checkRecoveryComplete(&total))
 			}
 			cmd.PrintErrf("%d steps done, %d left\n", total.Done, total.Left)
 		}
@@ -57,75 +57,77 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 	cmd.Example = "domicile org restore acme --from 2026-12-22T20:00:00Z --dry-run\n" +
 		"domicile org restore acme --from us-20261222T200000Z.backup --only teams --only rules\n" +
 		"domicile org restore acme"
-	cmd.Flags().BoolVar(&look, "dry-run", false, "only show what would come back")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would come back")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
 }
 
-// merged adds the response of one request to those before it. Each request lists again what it cannot take, except for the names that
+// mergeRecovery adds the response of one request to those before it. Each request lists again what it cannot take, except for the names that
 // a deleted organization has lost.
-func merged(total, did api.Recovered) api.Recovered {
+func mergeRecovery(total, result api.Recovered) api.Recovered {
 	earlier := slices.DeleteFunc(total.Steps, func(s api.RecoveryStep) bool {
 		return s.Outcome != "done" && (s.Part != "settings" || s.Change != "returns")
 	})
-	taken := make(map[string]bool, len(earlier))
+	seen := make(map[string]bool, len(earlier))
 	for _, step := range earlier {
-		taken[step.ID] = true
+		seen[step.ID] = true
 	}
-	later := slices.DeleteFunc(did.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && taken[s.ID] }) // an id of --also
-	did.Steps, did.Done, did.Gain, did.Lose = append(earlier, later...), total.Done+did.Done, total.Gain+did.Gain, total.Lose+did.Lose
-	did.Undo, did.Doubts = cmp.Or(total.Undo, did.Undo), append(total.Doubts, did.Doubts...)
-	did.UndoAlso = slices.Compact(slices.Sorted(slices.Values(slices.Concat(total.UndoAlso, did.UndoAlso))))
-	return did
+	later := slices.DeleteFunc(result.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && seen[s.ID] }) // an id of --also
+	result.Steps, result.Done, result.Gain, result.Lose = append(earlier, later...), total.Done+result.Done, total.Gain+result.Gain, total.Lose+result.Lose
+	result.Undo, result.Doubts = cmp.Or(total.Undo, result.Undo), append(total.Doubts, result.Doubts...)
+	result.UndoAlso = slices.Compact(slices.Sorted(slices.Values(slices.Concat(total.UndoAlso, result.UndoAlso))))
+	return result
 }
 
 func undoCommand(organization string, r *api.Recovered) string {
-	words := []string{"domicile org restore", organization, "--from", r.Undo, "--exactly"}
+	args := []string{"domicile org restore", organization, "--from", r.Undo, "--exactly"}
 	for _, id := range r.UndoAlso {
-		words = append(words, "--also", id)
+		args = append(args, "--also", id)
 	}
-	return strings.Join(words, " ")
+	return strings.Join(args, " ")
 }
 
-// backupPatience is how long a region may take to read a backup. Until then it asks the client to retry.
-const backupPatience = 10 * time.Minute
+// backupRetryTimeout is how long a region may take to read a backup. Until then it asks the client to retry.
+const backupRetryTimeout = 10 * time.Minute
 
-// waitForBackups makes a client wait while the region is busy with a backup, but not for a backup location that has failed.
-func (c *client) waitForBackups() { c.patience, c.maxPause = backupPatience, api.BackupLocationRetry }
+// enableBackupRetries makes a client wait while the region is busy with a backup, but not for a backup location that has failed.
+func (c *client) enableBackupRetries() {
+	c.retryTimeout, c.maxRetryAfter = backupRetryTimeout, api.BackupLocationRetry
+}
 
-// restored runs one request of a recovery, or previews it.
-func restored(t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.Recovered], args []string, in any) (did api.Recovered, err error) {
-	c, path, err := t.find(cmd, o.Row, args)
-	if deleted, ok := errors.AsType[noOrganization](err); ok { // the backup knows it
+// sendRecovery runs one request of a recovery, or previews it.
+func sendRecovery(t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.Recovered], args []string, in any) (result api.Recovered, err error) {
+	c, path, err := t.resolvePath(cmd, o.Spec, args)
+	if name, ok := errors.AsType[organizationNotFoundError](err); ok { // the backup knows it
 		c, err = t.client()
-		path = strings.Replace(o.Path, ":id", url.PathEscape(string(deleted)), 1)
+		path = strings.Replace(o.Path, ":id", url.PathEscape(string(name)), 1)
 	}
 	if err != nil {
-		return did, err
+		return result, err
 	}
-	c.waitForBackups()
-	defer showWaiting(t.notes, "the region to read the backup and work through the changes")()
-	err = c.call(cmd.Context(), o.Method, path, in, &did)
-	return did, err
+	c.enableBackupRetries()
+	defer showWaiting(t.progress, "the region to read the backup and work through the changes")()
+	err = c.call(cmd.Context(), o.Method, path, in, &result)
+	return result, err
 }
 
-// agreeTo shows the plan and asks for confirmation.
-func agreeTo(cmd *cobra.Command, t *target, planned *api.Recovered, yes bool) error {
+// confirmRecovery shows the plan and asks for confirmation.
+func confirmRecovery(cmd *cobra.Command, t *target, plan *api.Recovered, yes bool) error {
 	switch {
 	case yes:
 		return nil
-	case !atTerminal(cmd):
+	case !isInteractive(cmd):
 		return Usagef("look with --dry-run, then add --yes")
 	}
-	if err := t.printRecovery(cmd, planned, "possible"); err != nil {
+	if err := t.printRecovery(cmd, plan, "possible"); err != nil {
 		return err
 	}
-	return ask(cmd, fmt.Sprintf("Take these %d steps?", planned.Done+planned.Left))
+	return promptYesNo(cmd, fmt.Sprintf("Take these %d steps?", plan.Done+plan.Left))
 }
 
 // printRecovery shows the steps, and says what they mean for people.
-func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, done string) error {
-	if err := t.print(cmd.OutOrStdout(), r, recoveryTable(r, done)); err != nil {
+func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, doneLabel string) error {
+	if err := t.print(cmd.OutOrStdout(), r, recoveryTable(r, doneLabel)); err != nil {
 		return err
 	}
 	cmd.PrintErrf("From %s. People who gain access: %d; who lose access: %d.\n", r.Backup.Name, r.Gain, r.Lose)
@@ -133,7 +135,7 @@ func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, done string
 		cmd.PrintErrln("The deleted organization has no copy, so changes since the backup are not known:")
 	}
 	for _, doubt := range r.Doubts {
-		cmd.PrintErrln("  - " + visible(doubt))
+		cmd.PrintErrln("  - " + sanitize(doubt))
 	}
 	if r.Left > 0 {
 		cmd.PrintErrf("The preview is INCOMPLETE: there was no time to try %d steps, and the numbers leave them out. Preview one part at a time with --only.\n", r.Left)
@@ -141,27 +143,27 @@ func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, done string
 	return nil
 }
 
-// incomplete returns an error if a step of the recovery was refused.
-func incomplete(r *api.Recovered) error {
-	refused := 0
+// checkRecoveryComplete returns an error if a step of the recovery was refused.
+func checkRecoveryComplete(r *api.Recovered) error {
+	rejected := 0
 	for _, step := range r.Steps {
 		if step.Outcome == "refused" {
-			refused++
+			rejected++
 		}
 	}
-	if refused == 0 {
+	if rejected == 0 {
 		return nil
 	}
-	return fmt.Errorf("steps that were refused: %d; see above", refused)
+	return fmt.Errorf("steps that were refused: %d; see above", rejected)
 }
 
 // recoveryTable has a row for each field that a step changes. done is the label for steps that were taken, or would be.
-func recoveryTable(r *api.Recovered, done string) table {
-	shown := table{
-		headers: []string{"PART", "CHANGE", "NAME", "ID", "OUTCOME", "FIELD", "CURRENT", "NEW"},
-		none:    "Nothing that comes back: the organization has all that it had.",
+func recoveryTable(r *api.Recovered, doneLabel string) table {
+	tbl := table{
+		headers:   []string{"PART", "CHANGE", "NAME", "ID", "OUTCOME", "FIELD", "CURRENT", "NEW"},
+		emptyText: "Nothing that comes back: the organization has all that it had.",
 	}
-	outcomes := map[string]string{"done": done, "chosen": "only with --also", "untried": "not tried"}
+	outcomes := map[string]string{"done": doneLabel, "chosen": "only with --also", "untried": "not tried"}
 	for _, step := range r.Steps {
 		outcome := cmp.Or(outcomes[step.Outcome], step.Outcome)
 		if step.Widens {
@@ -169,15 +171,15 @@ func recoveryTable(r *api.Recovered, done string) table {
 		}
 		row := []string{step.Part, step.Change, step.Name, step.ID, strings.TrimSuffix(outcome+": "+step.Why, ": ")}
 		if len(step.Fields) == 0 {
-			shown.rows = append(shown.rows, append(row, "", "", ""))
+			tbl.rows = append(tbl.rows, append(row, "", "", ""))
 		}
 		for _, field := range step.Fields {
 			if field.Hidden {
 				field.Current, field.New = "(hidden)", "(hidden)"
 			}
-			shown.rows = append(shown.rows, append(row, field.Field, orDash(field.Current), orDash(field.New)))
+			tbl.rows = append(tbl.rows, append(row, field.Field, orDash(field.Current), orDash(field.New)))
 			row = make([]string, len(row))
 		}
 	}
-	return shown
+	return tbl
 }

@@ -14,37 +14,37 @@ import (
 
 const backupName = "us-20261222T200000Z.backup"
 
-// newRestorable returns a shell with backups, the id of its organization acme, and a function that takes the backup backupName.
-func newRestorable(t *testing.T) (*shell, directory.OrganizationID, func()) {
+// newRestorableShell returns a shell with backups, the id of its organization acme, and a function that takes the backup backupName.
+func newRestorableShell(t *testing.T) (*shell, directory.OrganizationID, func()) {
 	dir := t.TempDir()
 	s := newShell(t, withBackups(dir, func(r io.Reader) (io.Reader, error) { return r, nil }))
 	var acme api.Organization
-	s.json(&acme, "org", "create", "acme", "--name", "Acme")
+	s.runJSON(&acme, "org", "create", "acme", "--name", "Acme")
 	return s, directory.OrganizationID(acme.ID), func() { s.run("backup", "create", "--out", filepath.Join(dir, backupName)) }
 }
 
-func TestOrgRestore_showsEveryStepAndFailsForAnyRefusal(t *testing.T) {
-	s, acme, backUp := newRestorable(t)
+func TestOrgRestore_listsAllStepsAndFailsIfAnyIsRejected(t *testing.T) {
+	s, acme, backUp := newRestorableShell(t)
 	team := func(id, name string) *command.PutTeam {
 		return &command.PutTeam{ID: directory.TeamID(id), TeamFields: directory.TeamFields{Name: name}, NameKey: name}
 	}
 	const teams = 1005
 	for i := range teams {
-		s.ledger.Must(acme, team(fmt.Sprint(i), fmt.Sprintf("team-%04d", i)))
+		s.ledger.MustApply(acme, team(fmt.Sprint(i), fmt.Sprintf("team-%04d", i)))
 	}
 	backUp()
 	for i := range teams {
-		s.ledger.Must(acme, &command.DeleteTeam{ID: directory.TeamID(fmt.Sprint(i))})
+		s.ledger.MustApply(acme, &command.DeleteTeam{ID: directory.TeamID(fmt.Sprint(i))})
 	}
-	s.ledger.Must(acme, team("new", "team-1004"))
+	s.ledger.MustApply(acme, team("new", "team-1004"))
 	if out := s.run("org", "restore", "acme", "--from", backupName, "--dry-run"); strings.Count(out, "returns") != teams {
 		t.Errorf("the preview has %d steps", strings.Count(out, "returns"))
 	}
-	s.fails(1, "steps that were refused: 1", "org", "restore", "acme", "--from", backupName, "--yes")
+	s.expectError(1, "steps that were refused: 1", "org", "restore", "acme", "--from", backupName, "--yes")
 }
 
 func TestOrgRestore_undoesADeletionAndPrintsAnExactUndo(t *testing.T) {
-	s, _, backUp := newRestorable(t)
+	s, _, backUp := newRestorableShell(t)
 	s.run("org", "update", "acme", "--require-sso")
 	backUp()
 	s.run("org", "update", "acme", "--name", "Emca", "--require-sso=false", "--session-idle", "1h")
@@ -55,7 +55,7 @@ func TestOrgRestore_undoesADeletionAndPrintsAnExactUndo(t *testing.T) {
 	}
 	out := s.run("org", "restore", "acme", "--from", backupName, "--yes")
 	for _, text := range []string{"name Emca Acme", "only with --also, WIDENS ACCESS", "sign_in.session_idle 3600 0"} {
-		if !strings.Contains(squeezed(out), text) {
+		if !strings.Contains(collapseSpaces(out), text) {
 			t.Errorf("no %q in %s", text, out)
 		}
 	}
@@ -63,12 +63,12 @@ func TestOrgRestore_undoesADeletionAndPrintsAnExactUndo(t *testing.T) {
 	undo, _, _ = strings.Cut(undo, "\n")
 	s.run(append(strings.Fields(undo), "--yes")...)
 	var acme api.Organization
-	if s.json(&acme, "org", "get", "acme"); acme.Name != "Emca" || acme.SignIn.RequireSSO {
+	if s.runJSON(&acme, "org", "get", "acme"); acme.Name != "Emca" || acme.SignIn.RequireSSO {
 		t.Errorf("after %s it is %+v", undo, acme)
 	}
 }
 
-func TestOrgRestore_saysThatAPreviewIsIncomplete(t *testing.T) {
+func TestOrgRestore_reportsIncompletePreview(t *testing.T) {
 	var out strings.Builder
 	cmd := newOrgRestoreCommand(new(target))
 	cmd.SetOut(&out)

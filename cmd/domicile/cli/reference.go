@@ -12,7 +12,7 @@ import (
 // newSetReferenceCommand makes the command for a "user" or a "team".
 func newSetReferenceCommand(t *target, kind, example string) *cobra.Command {
 	return &cobra.Command{
-		Use: "set-reference-id ORGANIZATION " + called(kind) + " REFERENCE-ID", Args: Arguments(cobra.ExactArgs(3)),
+		Use: "set-reference-id ORGANIZATION " + argPlaceholder(kind) + " REFERENCE-ID", Args: ValidateArgs(cobra.ExactArgs(3)),
 		Short:   "Give a " + kind + " the id that it has in your own database; an empty one removes it",
 		Example: "domicile " + kind + " set-reference-id acme " + example + " 4711",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -20,7 +20,7 @@ func newSetReferenceCommand(t *target, kind, example string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			id, err := c.id(cmd.Context(), api.Do.PutReferenceIds.Row, path, path+"/"+kind+"s", kind, args[1])
+			id, err := c.resolveID(cmd.Context(), api.Do.PutReferenceIds.Spec, path, path+"/"+kind+"s", kind, args[1])
 			if err != nil {
 				return err
 			}
@@ -28,7 +28,7 @@ func newSetReferenceCommand(t *target, kind, example string) *cobra.Command {
 			if err := c.call(cmd.Context(), http.MethodPut, path+"/reference-ids", body, nil); err != nil {
 				return err
 			}
-			return t.Done(cmd.OutOrStdout(), "The reference id of %s is %s.", args[1], cmp.Or(args[2], "removed"))
+			return t.PrintResult(cmd.OutOrStdout(), "The reference id of %s is %s.", args[1], cmp.Or(args[2], "removed"))
 		},
 	}
 }

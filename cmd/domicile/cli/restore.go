@@ -23,7 +23,7 @@ func newRestoreCommand() *cobra.Command {
 	var guard claimGuard
 	cmd := &cobra.Command{
 		Use:   "restore --config FILE --from NAME|--backup FILE|--from-data DIR",
-		Short: "Restore a lost region from a backup or from the disk of one of its nodes", Args: Arguments(cobra.NoArgs),
+		Short: "Restore a lost region from a backup or from the disk of one of its nodes", Args: ValidateArgs(cobra.NoArgs),
 		Long: "Makes the data directory of one node, from which a region is founded again that cannot go on. The restored node starts\n" +
 			"as the only voter; the others then join it with empty directories. Stop every node first. The restored region sends no mails,\n" +
 			"webhooks and logouts until domicile quiet end says that it is the real one, and no drill.\n\n" +
@@ -74,7 +74,7 @@ func newRestoreCommand() *cobra.Command {
 	cmd.Flags().StringVar(&data, "from-data", "", "data directory of a node that is stopped")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask before --from-data founds the region again")
 	guard.addFlags(cmd)
-	out.Flag(cmd)
+	out.AddFlag(cmd)
 	return cmd
 }
 
@@ -91,7 +91,7 @@ func restoreFile(cmd *cobra.Command, cfg config.Config, path string) (backupRepo
 	if err != nil {
 		return backupReport{}, err
 	}
-	summary, err := node.Restore(cmd.Context(), cfg, path, f, warnings(cmd.ErrOrStderr()))
+	summary, err := node.Restore(cmd.Context(), cfg, path, f, newWarningLogger(cmd.ErrOrStderr()))
 	if err != nil {
 		return backupReport{}, err
 	}
@@ -99,12 +99,12 @@ func restoreFile(cmd *cobra.Command, cfg config.Config, path string) (backupRepo
 }
 
 // restoreFromLocation restores a backup in the configured location. It never asks, so that a job can run it.
-func restoreFromLocation(cmd *cobra.Command, cfg config.Config, wanted string) (report backupReport, err error) {
-	var l location
+func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string) (report backupReport, err error) {
+	var l backupLocation
 	if l.store, l.keyring, err = node.OpenBackups(cmd.Context(), cfg); err != nil {
 		return report, err
 	}
-	found, doubt, err := l.find(cmd, wanted)
+	found, doubt, err := l.find(cmd, selector)
 	if err != nil {
 		return report, err
 	}
@@ -112,8 +112,8 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, wanted string) (
 		return report, fmt.Errorf("nothing was restored, because %s may be the backup of a region that was started empty by accident: "+
 			"choose with --from %s, or --from %[1]s", found.Name, doubt.Older.Name)
 	}
-	err = l.read(cmd, found.Name, func(d *download) error {
-		summary, err := node.Restore(cmd.Context(), cfg, found.Name, d, warnings(cmd.ErrOrStderr()))
+	err = l.read(cmd, found.Name, func(d *backupReader) error {
+		summary, err := node.Restore(cmd.Context(), cfg, found.Name, d, newWarningLogger(cmd.ErrOrStderr()))
 		report = newBackupReport(found.Name, d.size, summary)
 		return err
 	})
@@ -123,7 +123,7 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, wanted string) (
 
 // restoreData shows what the directory holds and what may be missing, and continues after a confirmation.
 func restoreData(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (ledgerReport, error) {
-	agree := func(found storage.BackupSummary) error {
+	confirmRestore := func(found storage.BackupSummary) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s holds region %s up to change %d of %s: %d organizations, %d users.\n"+
 			"Whatever the region acknowledged later, and this node had not received, is LOST. What was under way may be there although\n"+
 			"nobody was told that it was done.\n"+
@@ -132,15 +132,15 @@ func restoreData(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (l
 		if yes {
 			return nil
 		}
-		if !atTerminal(cmd) {
+		if !isInteractive(cmd) {
 			return Usagef("nothing was changed; to go on without being asked, add --yes")
 		}
-		return ask(cmd, "Found the region again from this data?")
+		return promptYesNo(cmd, "Found the region again from this data?")
 	}
-	summary, err := node.RestoreData(cmd.Context(), cfg, dir, agree, warnings(cmd.ErrOrStderr()))
+	summary, err := node.RestoreData(cmd.Context(), cfg, dir, confirmRestore, newWarningLogger(cmd.ErrOrStderr()))
 	return newLedgerReport(summary), err
 }
 
-func warnings(log io.Writer) *slog.Logger {
+func newWarningLogger(log io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 }

@@ -24,7 +24,7 @@ type claimGuard struct {
 func (g *claimGuard) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&g.claims, "unless-claims", nil, "in a pod of Kubernetes, refuse if a volume claim with one of these `names` exists")
 	cmd.Flags().DurationVar(&g.timeout, "claims-timeout", time.Minute, "for how long --unless-claims tries to reach Kubernetes")
-	serviceAccountFlag(cmd, &g.account)
+	addServiceAccountFlag(cmd, &g.account)
 }
 
 // check returns an error unless Kubernetes confirms that none of the claims exists.
@@ -37,7 +37,7 @@ func (g *claimGuard) check(ctx context.Context) error {
 			return Usagef("%q is not the name of a volume claim", name)
 		}
 	}
-	k, err := openKubernetes(g.account, "--unless-claims works only in a pod of Kubernetes")
+	k, err := newKubernetesClient(g.account, "--unless-claims works only in a pod of Kubernetes")
 	if err != nil {
 		return err
 	}
@@ -61,18 +61,18 @@ func (g *claimGuard) check(ctx context.Context) error {
 }
 
 // claimExists retries until ctx ends, because the Job's permissions are new and take a moment to apply.
-func claimExists(ctx context.Context, k *kubernetes, name string) (bool, error) {
-	var last error
+func claimExists(ctx context.Context, k *kubernetesClient, name string) (bool, error) {
+	var lastErr error
 	for {
 		found, err := k.call(ctx, http.MethodGet, k.claimPath(name), nil, new(struct{}))
 		if err == nil {
 			return found, nil
 		}
-		if last == nil || ctx.Err() == nil {
-			last = err
+		if lastErr == nil || ctx.Err() == nil {
+			lastErr = err
 		}
 		if pause.For(ctx, time.Second) != nil {
-			return false, last
+			return false, lastErr
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 
 const guardedBackup = "us-20261222T200000Z.backup"
 
-// guardedRestore returns a restore that needs the claims of us-2 and us-3 to be absent. Kubernetes responds with status(claim).
-func guardedRestore(t *testing.T, status func(claim string) int) func(args ...string) []string {
+// newGuardedRestore returns a restore that needs the claims of us-2 and us-3 to be absent. Kubernetes responds with status(claim).
+func newGuardedRestore(t *testing.T, status func(claim string) int) func(args ...string) []string {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /api/v1/namespaces/n/persistentvolumeclaims/{name}", func(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(status(r.PathValue("name")))
@@ -21,66 +21,66 @@ func guardedRestore(t *testing.T, status func(claim string) int) func(args ...st
 	})
 	server := httptest.NewTLSServer(mux)
 	t.Cleanup(server.Close)
-	account := serviceAccount(t, server)
+	account := writeFakeServiceAccount(t, server)
 	return func(args ...string) []string {
 		return append([]string{"restore", "--unless-claims", "data-us-2,data-us-3", "--service-account", account}, args...)
 	}
 }
 
-func (n *lostNode) wantNoData() {
+func (n *stoppedNode) wantNoData() {
 	n.t.Helper()
 	if _, err := os.Stat(n.path("data")); !errors.Is(err, os.ErrNotExist) {
 		n.t.Errorf("the refused restore left a directory: %v", err)
 	}
 }
 
-func TestRestore_isRefusedFromEverySourceWhileAnotherClaimExists(t *testing.T) {
-	const refusal = `nothing was restored.*claims \(data-us-3\)`
-	restore := guardedRestore(t, func(claim string) int {
+func TestRestore_failsForEverySourceWhileAnotherClaimExists(t *testing.T) {
+	const wantErr = `nothing was restored.*claims \(data-us-3\)`
+	restore := newGuardedRestore(t, func(claim string) int {
 		if claim == "data-us-3" {
 			return http.StatusOK
 		}
 		return http.StatusNotFound
 	})
-	n := newLostNode(t)
-	n.backUp(guardedBackup, 1)
-	n.want(1, refusal, restore("--from", "latest")...)
-	n.want(1, refusal, restore("--backup", n.path(guardedBackup))...)
+	n := newStoppedNode(t)
+	n.writeBackup(guardedBackup, 1)
+	n.expect(1, wantErr, restore("--from", "latest")...)
+	n.expect(1, wantErr, restore("--backup", n.path(guardedBackup))...)
 	n.wantNoData()
 
-	n.want(0, "seq", "restore", "--from", "latest")
+	n.expect(0, "seq", "restore", "--from", "latest")
 	before, err := os.ReadFile(n.path("data/node.json"))
 	n.must(err)
-	n.want(1, refusal, restore("--from-data", n.path("data"), "--yes")...)
+	n.expect(1, wantErr, restore("--from-data", n.path("data"), "--yes")...)
 	if after, err := os.ReadFile(n.path("data/node.json")); err != nil || string(after) != string(before) {
 		t.Errorf("the survivor was converted in place: %v", err)
 	}
 
 	n.must(os.Rename(n.path("data"), n.path("survivor")))
-	n.want(1, refusal, restore("--from-data", n.path("survivor"), "--yes")...)
+	n.expect(1, wantErr, restore("--from-data", n.path("survivor"), "--yes")...)
 	n.wantNoData()
 }
 
-func TestRestore_isRefusedIfTheClaimsCannotBeChecked(t *testing.T) {
-	restore := guardedRestore(t, func(string) int { return http.StatusForbidden })
-	n := newLostNode(t)
-	n.backUp(guardedBackup, 1)
-	n.want(1, "data-us-2 could not be checked.*403", restore("--from", "latest", "--claims-timeout", "2s")...)
-	n.want(2, "not the name of a volume claim", restore("--from", "latest", "--unless-claims", "pvc/data-us-4")...)
+func TestRestore_failsIfClaimsCannotBeChecked(t *testing.T) {
+	restore := newGuardedRestore(t, func(string) int { return http.StatusForbidden })
+	n := newStoppedNode(t)
+	n.writeBackup(guardedBackup, 1)
+	n.expect(1, "data-us-2 could not be checked.*403", restore("--from", "latest", "--claims-timeout", "2s")...)
+	n.expect(2, "not the name of a volume claim", restore("--from", "latest", "--unless-claims", "pvc/data-us-4")...)
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
-	n.want(2, "only in a pod", restore("--from", "latest")...)
+	n.expect(2, "only in a pod", restore("--from", "latest")...)
 	n.wantNoData()
 }
 
 func TestRestore_waitsForPermissionToCheckTheClaims(t *testing.T) {
 	var permitted atomic.Bool
-	restore := guardedRestore(t, func(string) int {
+	restore := newGuardedRestore(t, func(string) int {
 		if !permitted.Swap(true) {
 			return http.StatusForbidden
 		}
 		return http.StatusNotFound
 	})
-	n := newLostNode(t)
-	n.backUp(guardedBackup, 1)
-	n.want(0, "^file +"+guardedBackup, restore("--from", "latest")...)
+	n := newStoppedNode(t)
+	n.writeBackup(guardedBackup, 1)
+	n.expect(0, "^file +"+guardedBackup, restore("--from", "latest")...)
 }

@@ -9,7 +9,7 @@ import (
 
 // New returns the binary's command: the commands of this package and those given.
 func New(version string, others ...*cobra.Command) *cobra.Command {
-	root := Parent("domicile", "Directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect) in regions that never share data",
+	root := NewParentCommand("domicile", "Directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect) in regions that never share data",
 		newOrgCommand(), newMoveCommand(), newImportCommand(),
 		newSettingsCommand(),
 		newTokenCommand(),
@@ -41,15 +41,15 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newSimulateCommand(),
 	)
 	root.AddCommand(others...)
-	guard(root)
+	addConfirmation(root)
 	root.Long = root.Short + ".\n\n" +
 		"Exit status: 0 when it is done; 2 for an invalid command line, such as one with an unknown flag, without\n" +
 		"a required one, or with too many arguments: nothing was tried; 1 when it failed for another reason. A node that\n" +
 		"must not go on exits with 75 (its disk hangs or fails) or 78 (its log holds what this release must not apply)."
 	root.SilenceUsage, root.SilenceErrors, root.Version = true, true, version
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		text, _, _ := strings.Cut(err.Error(), ": strconv.") // Go's function names mean nothing to users
-		return usageError{errors.New(text)}
+		msg, _, _ := strings.Cut(err.Error(), ": strconv.") // Go's function names mean nothing to users
+		return usageError{errors.New(msg)}
 	})
 	return root
 }

@@ -14,16 +14,16 @@ import (
 
 func newSchemaCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := noun[api.ExtensionSchema]{target: t, columns: "ID id, NAME name, RESOURCE resource, ATTRIBUTES attributes", none: "No extension schemas."}
-	return group("schema", "Extension schemas of an organization", t,
-		newSchemaPutCommand(t), list(n, "list", do.ListSchemas, ""), newSchemaGetCommand(t),
-		say(t, "delete", do.DeleteSchema, "", "Schema %s is deleted."))
+	n := resource[api.ExtensionSchema]{target: t, columns: "ID id, NAME name, RESOURCE resource, ATTRIBUTES attributes", emptyText: "No extension schemas."}
+	return newCommandGroup("schema", "Extension schemas of an organization", t,
+		newSchemaPutCommand(t), newListCommand(n, "list", do.ListSchemas, ""), newSchemaGetCommand(t),
+		newActionCommand(t, "delete", do.DeleteSchema, "", "Schema %s is deleted."))
 }
 
 func newSchemaPutCommand(t *target) *cobra.Command {
 	var resource string
 	cmd := &cobra.Command{
-		Use: "put ORGANIZATION FILE", Short: "Make or widen an extension schema", Args: Arguments(cobra.ExactArgs(2)),
+		Use: "put ORGANIZATION FILE", Short: "Make or widen an extension schema", Args: ValidateArgs(cobra.ExactArgs(2)),
 		Long: "Reads a schema in the form of RFC 7643 section 7 from a file, - for standard input. Attributes may be added to a\n" +
 			"schema that is there; what users or groups may hold values of stays.",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -38,7 +38,7 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 			if urn == "" {
 				return fmt.Errorf("%s has no id", args[1])
 			}
-			return t.do(cmd, api.Do.PutSchema.Row, []string{args[0], urn}, document, "Schema %s is in force.", urn)
+			return t.sendAndReport(cmd, api.Do.PutSchema.Spec, []string{args[0], urn}, document, "Schema %s is in force.", urn)
 		},
 	}
 	cmd.Flags().StringVar(&resource, "resource", "", "User or Group, where the file does not say")
@@ -47,7 +47,7 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 
 // readDocument reads a JSON object from a file, or from standard input for "-".
 func readDocument(file string, stdin io.Reader) (map[string]any, error) {
-	raw, err := textfile.ReadOr(file, stdin)
+	raw, err := textfile.ReadFileOrStdin(file, stdin)
 	if err != nil {
 		return nil, err // names the file
 	}
@@ -64,9 +64,9 @@ func readDocument(file string, stdin io.Reader) (map[string]any, error) {
 }
 
 func newSchemaGetCommand(t *target) *cobra.Command {
-	return commandFor("get", api.Do.GetSchema.Row, "Show an extension schema as JSON", func(cmd *cobra.Command, args []string, _ any) error {
+	return newOperationCommand("get", api.Do.GetSchema.Spec, "Show an extension schema as JSON", func(cmd *cobra.Command, args []string, _ any) error {
 		var document json.RawMessage
-		if err := t.send(cmd, api.Do.GetSchema.Row, args, nil, &document); err != nil {
+		if err := t.send(cmd, api.Do.GetSchema.Spec, args, nil, &document); err != nil {
 			return err
 		}
 		return printJSON(cmd.OutOrStdout(), document)

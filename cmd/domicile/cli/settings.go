@@ -33,8 +33,8 @@ func parsePlan(text string) (api.Plan, error) {
 	return p, nil
 }
 
-// plansAndRate shows the plans in the format of parsePlan, and the SCIM rate limit.
-func plansAndRate(s *api.Settings) [][]string {
+// settingsRows shows the plans in the format of parsePlan, and the SCIM rate limit.
+func settingsRows(s *api.Settings) [][]string {
 	var plans []string
 	for _, p := range s.Plans {
 		var features []string
@@ -58,19 +58,19 @@ func plansAndRate(s *api.Settings) [][]string {
 
 func newSettingsCommand() *cobra.Command {
 	t := new(target)
-	n := noun[api.Settings]{target: t, first: "plans, default plan, new scim, scim without sign-in, request rate", more: plansAndRate}
-	return group("settings", "The settings of a region", t,
-		show(n, "get", api.Do.GetSettings, "Show the region's settings"), newSettingsSetCommand(n))
+	n := resource[api.Settings]{target: t, firstRows: "plans, default plan, new scim, scim without sign-in, request rate", extraRows: settingsRows}
+	return newCommandGroup("settings", "The settings of a region", t,
+		newShowCommand(n, "get", api.Do.GetSettings, "Show the region's settings"), newSettingsSetCommand(n))
 }
 
-func newSettingsSetCommand(n noun[api.Settings]) *cobra.Command {
+func newSettingsSetCommand(n resource[api.Settings]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set", Short: "Change what the flags name; the rest stays", Args: Arguments(cobra.NoArgs),
+		Use: "set", Short: "Change what the flags name; the rest stays", Args: ValidateArgs(cobra.NoArgs),
 		Example: "domicile settings set --plan basic=sign-in --plan business=sign-in+scim --default-plan basic",
 	}
-	fields := fieldsOf(cmd, reflect.TypeFor[api.Settings]())
+	fields := addFieldFlags(cmd, reflect.TypeFor[api.Settings]())
 	var plans []string
-	cmd.Flags().StringSliceVar(&plans, "plan", nil, "a plan and what it includes, `NAME=sign-in+scim`"+repeated)
+	cmd.Flags().StringSliceVar(&plans, "plan", nil, "a plan and what it includes, `NAME=sign-in+scim`"+repeatableUsage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		body, err := fields.body(cmd)
 		if err != nil {
@@ -87,7 +87,7 @@ func newSettingsSetCommand(n noun[api.Settings]) *cobra.Command {
 			}
 			body["plans"] = all
 		}
-		return n.show(cmd, api.Do.PutSettings.Row, args, body)
+		return n.show(cmd, api.Do.PutSettings.Spec, args, body)
 	}
 	return cmd
 }

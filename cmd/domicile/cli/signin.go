@@ -17,28 +17,28 @@ import (
 
 func newSessionCommand() *cobra.Command {
 	t := new(target)
-	n := noun[api.PersonSession]{
-		target: t, none: "Nobody is signed in.", columns: "USER, KIND kind, BROWSER agent, FROM address, SINCE created_at, LAST SEEN last_seen_at, ENDS expires_at, ID id",
+	n := resource[api.PersonSession]{
+		target: t, emptyText: "Nobody is signed in.", columns: "USER, KIND kind, BROWSER agent, FROM address, SINCE created_at, LAST SEEN last_seen_at, ENDS expires_at, ID id",
 		computed: map[string]func(*api.PersonSession) string{
 			"USER": func(s *api.PersonSession) string { return cmp.Or(s.Email, s.UserName) },
 		},
 	}
-	return group("session", "Who of an organization is signed in", t, newSessionListCommand(n), newSessionEndCommand(t))
+	return newCommandGroup("session", "Who of an organization is signed in", t, newSessionListCommand(n), newSessionEndCommand(t))
 }
 
-func newSessionListCommand(n noun[api.PersonSession]) *cobra.Command {
-	cmd := list(n, "list", api.Do.ListSessions, "List sessions")
+func newSessionListCommand(n resource[api.PersonSession]) *cobra.Command {
+	cmd := newListCommand(n, "list", api.Do.ListSessions, "List sessions")
 	user := cmd.Flags().String("user", "", "only this user's: id, user name or e-mail address")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		query := make(url.Values)
 		if *user != "" {
-			ids, err := n.target.users(cmd, args[0], *user)
+			ids, err := n.target.resolveUsers(cmd, args[0], *user)
 			if err != nil {
 				return err
 			}
 			query.Set("user", ids[0])
 		}
-		return n.list(cmd, api.Do.ListSessions.Row, args, query, 0)
+		return n.list(cmd, api.Do.ListSessions.Spec, args, query, 0)
 	}
 	return cmd
 }
@@ -47,17 +47,17 @@ func newSessionEndCommand(t *target) *cobra.Command {
 	var user string
 	var all bool
 	cmd := &cobra.Command{
-		Use: "end ORGANIZATION [SESSION-ID|NAME|EMAIL]", Short: "End a session, all of a user, or everybody's", Args: Arguments(cobra.RangeArgs(1, 2)),
+		Use: "end ORGANIZATION [SESSION-ID|NAME|EMAIL]", Short: "End a session, all of a user, or everybody's", Args: ValidateArgs(cobra.RangeArgs(1, 2)),
 		Long: "Ends a session, by its id or, of somebody who has no other one, by user name or e-mail address; all of a user; or\n" +
 			"everybody's.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			switch one := len(args) == 2; {
-			case one && user == "" && !all:
+			switch hasSession := len(args) == 2; {
+			case hasSession && user == "" && !all:
 				return t.endSession(cmd, args[0], args[1])
-			case user != "" && !one && !all:
-				return t.do(cmd, api.Do.EndUserSessions.Row, []string{args[0], user}, nil, "All sessions of user %s have ended.", user)
-			case all && !one && user == "":
-				return t.do(cmd, api.Do.EndAllSessions.Row, args, nil, "Everybody of %s is signed out.", args[0])
+			case user != "" && !hasSession && !all:
+				return t.sendAndReport(cmd, api.Do.EndUserSessions.Spec, []string{args[0], user}, nil, "All sessions of user %s have ended.", user)
+			case all && !hasSession && user == "":
+				return t.sendAndReport(cmd, api.Do.EndAllSessions.Spec, args, nil, "Everybody of %s is signed out.", args[0])
 			default:
 				return Usagef("name a session, or say --user ID or --all")
 			}
@@ -70,44 +70,44 @@ func newSessionEndCommand(t *target) *cobra.Command {
 
 // endSession ends the session with this id, or the only session of the user with this name.
 func (t *target) endSession(cmd *cobra.Command, organization, name string) error {
-	_, err := call(t, cmd, api.Do.EndSession, []string{organization, name}, nil)
-	if statusOf(err) == http.StatusNotFound {
-		c, path, missing := t.organization(cmd, organization)
-		if missing != nil {
-			return missing
+	_, err := callOperation(t, cmd, api.Do.EndSession, []string{organization, name}, nil)
+	if errorStatus(err) == http.StatusNotFound {
+		c, path, lookupErr := t.organization(cmd, organization)
+		if lookupErr != nil {
+			return lookupErr
 		}
-		sessions, missing := c.sessionsOf(cmd.Context(), path, name)
-		if missing != nil {
-			return missing
+		sessions, lookupErr := c.listUserSessions(cmd.Context(), path, name)
+		if lookupErr != nil {
+			return lookupErr
 		}
 		if len(sessions) == 0 {
 			return fmt.Errorf("there is no session %q, and nobody with this name or address is signed in", name)
 		}
-		id, several := only(sessions, name, func(s api.PersonSession) (string, string) {
+		id, matchErr := requireSingleMatch(sessions, name, func(s api.PersonSession) (string, string) {
 			return s.ID, orDash(s.Agent) + " from " + orDash(s.Address)
 		})
-		if several != nil {
-			return several
+		if matchErr != nil {
+			return matchErr
 		}
-		_, err = call(t, cmd, api.Do.EndSession, []string{organization, id}, nil)
+		_, err = callOperation(t, cmd, api.Do.EndSession, []string{organization, id}, nil)
 	}
 	if err != nil {
 		return err
 	}
-	return t.Done(cmd.OutOrStdout(), "Session %s has ended.", name)
+	return t.PrintResult(cmd.OutOrStdout(), "Session %s has ended.", name)
 }
 
-// sessionsOf lists the sessions of a user, or of the root user's or a break-glass address.
-func (c *client) sessionsOf(ctx context.Context, path, name string) ([]api.PersonSession, error) {
+// listUserSessions lists the sessions of a user, or of the root user's or a break-glass address.
+func (c *client) listUserSessions(ctx context.Context, path, name string) ([]api.PersonSession, error) {
 	query := make(url.Values)
-	id, err := c.user(ctx, path, name, present)
-	if _, unknown := errors.AsType[*unknownError](err); err != nil && !unknown {
+	id, err := c.resolveUser(ctx, path, name, currentUsers)
+	if _, notFound := errors.AsType[*userNotFoundError](err); err != nil && !notFound {
 		return nil, err
 	}
 	if err == nil {
 		query.Set("user", id)
 	}
-	sessions, err := every[api.PersonSession](ctx, c, path+"/sessions", "sessions", query, 0)
+	sessions, err := listAll[api.PersonSession](ctx, c, path+"/sessions", "sessions", query, 0)
 	if id != "" {
 		return sessions, err
 	}
@@ -116,20 +116,20 @@ func (c *client) sessionsOf(ctx context.Context, path, name string) ([]api.Perso
 
 func newLinkCommand() *cobra.Command {
 	t := new(target)
-	n := noun[api.Link]{
-		target: t, columns: "USER user_name, SUBJECT subject, ISSUER issuer, SINCE created_at, USER ID user, ID id", none: "No links.",
+	n := resource[api.Link]{
+		target: t, columns: "USER user_name, SUBJECT subject, ISSUER issuer, SINCE created_at, USER ID user, ID id", emptyText: "No links.",
 	}
-	return group("link", "Which identity at the provider is which user", t, newLinkListCommand(n), newLinkDeleteCommand(t))
+	return newCommandGroup("link", "Which identity at the provider is which user", t, newLinkListCommand(n), newLinkDeleteCommand(t))
 }
 
-func newLinkListCommand(n noun[api.Link]) *cobra.Command {
-	cmd := list(n, "list", api.Do.ListLinks, "List links")
-	user, ofAll := cmd.Flags().String("user", "", "only this user's: id, user name or e-mail address"), cmd.RunE
+func newLinkListCommand(n resource[api.Link]) *cobra.Command {
+	cmd := newListCommand(n, "list", api.Do.ListLinks, "List links")
+	user, listAllLinks := cmd.Flags().String("user", "", "only this user's: id, user name or e-mail address"), cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *user == "" {
-			return ofAll(cmd, args)
+			return listAllLinks(cmd, args)
 		}
-		return n.list(cmd, api.Do.ListUserLinks.Row, append(args, *user), nil, 0)
+		return n.list(cmd, api.Do.ListUserLinks.Spec, append(args, *user), nil, 0)
 	}
 	return cmd
 }
@@ -137,12 +137,12 @@ func newLinkListCommand(n noun[api.Link]) *cobra.Command {
 func newLinkDeleteCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use: "delete ORGANIZATION ID|NAME|EMAIL [LINK-ID]", Short: "Unlink one or all identities from a user, so that the next sign-in can link a new one",
-		Args: Arguments(cobra.RangeArgs(2, 3)),
+		Args: ValidateArgs(cobra.RangeArgs(2, 3)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
-				return t.do(cmd, api.Do.DeleteLinks.Row, args, nil, "User %s has no links: their next sign-in is judged like the first.", args[1])
+				return t.sendAndReport(cmd, api.Do.DeleteLinks.Spec, args, nil, "User %s has no links: their next sign-in is judged like the first.", args[1])
 			}
-			return t.do(cmd, api.Do.DeleteLink.Row, args, nil, "Link %s is gone.", args[2])
+			return t.sendAndReport(cmd, api.Do.DeleteLink.Spec, args, nil, "Link %s is gone.", args[2])
 		},
 	}
 }

@@ -11,14 +11,14 @@ import (
 
 func newSignInCommand() *cobra.Command {
 	t := new(target)
-	n := noun[api.SignInRow]{
-		target: t, none: "Nothing.",
+	n := resource[api.SignInRow]{
+		target: t, emptyText: "Nothing.",
 		columns: "AT at, WAY way, USER, OUTCOME, REFERENCE reference, BROWSER agent, FROM address, MEASURES measures",
 		computed: map[string]func(*api.SignInRow) string{
-			"USER": func(r *api.SignInRow) string { return orDash(cmp.Or(r.Email, r.UserName, r.User)) }, "OUTCOME": whatCameOf,
+			"USER": func(r *api.SignInRow) string { return orDash(cmp.Or(r.Email, r.UserName, r.User)) }, "OUTCOME": formatSignInOutcome,
 		},
 	}
-	list := logOf(n, api.Do.ListSignIns, "List sign-ins and refusals, newest first")
+	list := newLogListCommand(n, api.Do.ListSignIns, "List sign-ins and refusals, newest first")
 	list.Long = "List sign-ins and refusals, newest first. A refusal is there some seconds after it happened."
 	list.Example = "domicile sign-in list acme --reference 4F2A9C01\ndomicile sign-in list acme --refused --limit 0"
 	refused, run := list.Flags().Bool("refused", false, "only refusals"), list.RunE
@@ -30,16 +30,16 @@ func newSignInCommand() *cobra.Command {
 		}
 		return run(cmd, args)
 	}
-	return group("sign-in", "Who of an organization signed in, and who was refused", t, list, newSignInPreviewCommand(t))
+	return newCommandGroup("sign-in", "Who of an organization signed in, and who was refused", t, list, newSignInPreviewCommand(t))
 }
 
 func newSignInPreviewCommand(t *target) *cobra.Command {
-	return show(noun[api.SignInPreview]{target: t}, "preview", api.Do.PreviewSignIn, "Tell whom a change would sign out or lock out, and change nothing",
+	return newShowCommand(resource[api.SignInPreview]{target: t}, "preview", api.Do.PreviewSignIn, "Tell whom a change would sign out or lock out, and change nothing",
 		"domicile sign-in preview acme --require-sso", "domicile sign-in preview acme --delete-domain acme.example")
 }
 
-// whatCameOf formats the outcome of a sign-in.
-func whatCameOf(r *api.SignInRow) string {
+// formatSignInOutcome formats the outcome of a sign-in.
+func formatSignInOutcome(r *api.SignInRow) string {
 	switch {
 	case r.More > 0:
 		return fmt.Sprintf("%s, and %d more", r.Exact, r.More)

@@ -17,8 +17,8 @@ import (
 	"domicile/scim/simulate"
 )
 
-// shownDifferences is how many a table lists; JSON has all.
-const shownDifferences = 20
+// maxPrintedDifferences is how many a table lists; JSON has all.
+const maxPrintedDifferences = 20
 
 // simulateFlags are the flags of the command.
 type simulateFlags struct {
@@ -50,15 +50,15 @@ Dialects: ` + strings.Join(names, ", ") + `. With --list it tells what each is k
 The exit status is 0 when the server's directory equals the made-up one, 1 when it does not, 2 for a wrong command line.`,
 		Example: `  domicile simulate okta --base https://us.example.com/scim/v2/ORG --token-file token
   domicile simulate entra --base https://us.example.com/scim/v2/ORG --token-file token --users 10000 --groups 500 --clean-up`,
-		Args:              Arguments(cobra.MaximumNArgs(1)),
+		Args:              ValidateArgs(cobra.MaximumNArgs(1)),
 		ValidArgsFunction: cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp),
 		RunE:              func(cmd *cobra.Command, args []string) error { return f.run(cmd, args) },
 	}
-	f.add(cmd)
+	f.addFlags(cmd)
 	return cmd
 }
 
-func (f *simulateFlags) add(cmd *cobra.Command) {
+func (f *simulateFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.base, "base", "", "SCIM base `URL`, as one pastes it into the identity provider")
 	flags.StringVar(&f.token, "token", "", "bearer token; other users of this machine can see it, so better use --token-file")
@@ -73,7 +73,7 @@ func (f *simulateFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.cleanUp, "clean-up", false, "delete the made-up directory at the end")
 	flags.BoolVar(&f.list, "list", false, "tell what dialects there are and what each is known for")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "tell of each phase, even when not on a terminal")
-	f.output.Flag(cmd)
+	f.output.AddFlag(cmd)
 }
 
 func (f *simulateFlags) run(cmd *cobra.Command, args []string) error {
@@ -81,13 +81,13 @@ func (f *simulateFlags) run(cmd *cobra.Command, args []string) error {
 	if f.list {
 		return listDialects(cmd.OutOrStdout(), out)
 	}
-	config, err := f.config(cmd.InOrStdin(), args)
+	config, err := f.buildConfig(cmd.InOrStdin(), args)
 	if err != nil {
 		return err
 	}
 	if f.verbose || isTerminal(cmd.ErrOrStderr()) {
-		p := &progress{out: cmd.ErrOrStderr(), rewrite: isTerminal(cmd.ErrOrStderr())}
-		config.Progress = p.tell
+		p := &phasePrinter{out: cmd.ErrOrStderr(), rewrite: isTerminal(cmd.ErrOrStderr())}
+		config.Progress = p.update
 	}
 	report, err := simulate.Run(cmd.Context(), config)
 	if err != nil {
@@ -96,7 +96,7 @@ func (f *simulateFlags) run(cmd *cobra.Command, args []string) error {
 	if err := out.print(cmd.OutOrStdout(), report, reportTable(report)); err != nil {
 		return err
 	}
-	if err := f.verdict(cmd.OutOrStdout(), report); err != nil {
+	if err := f.printVerdict(cmd.OutOrStdout(), report); err != nil {
 		return err
 	}
 	if !report.Equal {
@@ -105,12 +105,12 @@ func (f *simulateFlags) run(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// config checks what can be checked before anything is sent.
-func (f *simulateFlags) config(stdin io.Reader, args []string) (simulate.Config, error) {
+// buildConfig checks what can be checked before anything is sent.
+func (f *simulateFlags) buildConfig(stdin io.Reader, args []string) (simulate.Config, error) {
 	if len(args) == 0 {
 		return simulate.Config{}, Usagef("say which identity provider; domicile simulate --list tells which there are")
 	}
-	dialect, ok := simulate.Find(args[0])
+	dialect, ok := simulate.FindDialect(args[0])
 	if !ok {
 		return simulate.Config{}, Usagef("there is no dialect %q; domicile simulate --list tells which there are", args[0])
 	}
@@ -151,17 +151,17 @@ func listDialects(w io.Writer, out *Output) error {
 	entries := []dialectEntry{}
 	s := table{headers: []string{"DIALECT", "GROUPS", "PROVIDER, AND WHAT IT IS KNOWN FOR"}}
 	for _, d := range simulate.Dialects() {
-		entries = append(entries, dialectEntry{d.Name, d.Title, d.Groups(), d.Known})
-		s.rows = append(s.rows, []string{d.Name, yesOrNo(d.Groups()), d.Title})
-		for _, line := range wrap(d.Known, 96) {
+		entries = append(entries, dialectEntry{d.Name, d.Title, d.SupportsGroups(), d.Quirks})
+		s.rows = append(s.rows, []string{d.Name, formatBool(d.SupportsGroups()), d.Title})
+		for _, line := range wrapText(d.Quirks, 96) {
 			s.rows = append(s.rows, []string{"", "", "  " + line})
 		}
 	}
 	return out.print(w, entries, s)
 }
 
-// wrap breaks a text at blanks.
-func wrap(text string, width int) []string {
+// wrapText breaks a text at blanks.
+func wrapText(text string, width int) []string {
 	lines := []string{""}
 	for _, word := range strings.Fields(text) {
 		last := &lines[len(lines)-1]
@@ -178,29 +178,29 @@ func wrap(text string, width int) []string {
 }
 
 func reportTable(r *simulate.Report) table {
-	answers := make(map[string][]string)
+	countsByMethod := make(map[string][]string)
 	for _, c := range r.Counts {
 		status := strconv.Itoa(c.Status)
 		if c.Status == 0 {
 			status = "no answer"
 		}
-		answers[c.Method] = append(answers[c.Method], fmt.Sprintf("%d × %s", c.Count, status))
+		countsByMethod[c.Method] = append(countsByMethod[c.Method], fmt.Sprintf("%d × %s", c.Count, status))
 	}
 	l := r.Latency
 	s := table{rows: [][]string{
 		{"dialect", r.Dialect},
 		{"directory", fmt.Sprintf("%d users, %d groups, %d memberships after %d cycles (seed %d)", r.Users, r.Groups, r.Memberships, r.Cycles, r.Seed)},
-		{"requests", fmt.Sprintf("%d in %s, %.0f/s, %d tried again", r.Requests, brief(r.Duration), r.RequestsPerSecond, r.Retries)},
-		{"latency", fmt.Sprintf("p50 %s, p99 %s, max %s", brief(l.P50), brief(l.P99), brief(l.Max))},
+		{"requests", fmt.Sprintf("%d in %s, %.0f/s, %d tried again", r.Requests, formatShortDuration(r.Duration), r.RequestsPerSecond, r.Retries)},
+		{"latency", fmt.Sprintf("p50 %s, p99 %s, max %s", formatShortDuration(l.P50), formatShortDuration(l.P99), formatShortDuration(l.Max))},
 	}}
-	for _, method := range slices.Sorted(maps.Keys(answers)) {
-		s.rows = append(s.rows, []string{method, strings.Join(answers[method], ", ")})
+	for _, method := range slices.Sorted(maps.Keys(countsByMethod)) {
+		s.rows = append(s.rows, []string{method, strings.Join(countsByMethod[method], ", ")})
 	}
 	return s
 }
 
-// brief rounds a time to three digits or so.
-func brief(d time.Duration) string {
+// formatShortDuration rounds a time to three digits or so.
+func formatShortDuration(d time.Duration) string {
 	unit := time.Microsecond
 	for unit*1000 < d {
 		unit *= 10
@@ -208,14 +208,14 @@ func brief(d time.Duration) string {
 	return d.Round(unit).String()
 }
 
-// verdict is the last line of the table; in JSON it is a field.
-func (f *simulateFlags) verdict(w io.Writer, r *simulate.Report) error {
+// printVerdict is the last line of the table; in JSON it is a field.
+func (f *simulateFlags) printVerdict(w io.Writer, r *simulate.Report) error {
 	if f.output.IsJSON() {
 		return nil
 	}
 	var lines []string
 	for i, d := range r.Differences {
-		if i == shownDifferences {
+		if i == maxPrintedDifferences {
 			lines = append(lines, fmt.Sprintf("… and %d more; -o json has them all", len(r.Differences)-i))
 			break
 		}
@@ -232,27 +232,27 @@ func (f *simulateFlags) verdict(w io.Writer, r *simulate.Report) error {
 	default:
 		lines = append(lines, "The made-up directory is still there; the same command with --clean-up deletes it.")
 	}
-	return f.output.tell(w, "\n"+strings.Join(lines, "\n"))
+	return f.output.printMessage(w, "\n"+strings.Join(lines, "\n"))
 }
 
-// progress prints one line for each phase. On a terminal the line is updated during the phase; elsewhere it is printed at its end.
-type progress struct {
+// phasePrinter prints one line for each phase. On a terminal the line is updated during the phase; elsewhere it is printed at its end.
+type phasePrinter struct {
 	out     io.Writer
 	rewrite bool
 	last    time.Time
 }
 
-func (p *progress) tell(now simulate.Progress) {
-	over := now.Done == now.Total
-	if !over && (!p.rewrite || time.Since(p.last) < 100*time.Millisecond) {
+func (p *phasePrinter) update(status simulate.Progress) {
+	finished := status.Done == status.Total
+	if !finished && (!p.rewrite || time.Since(p.last) < 100*time.Millisecond) {
 		return
 	}
 	p.last = time.Now()
-	line := fmt.Sprintf("%-28s %d/%d", now.Phase, now.Done, now.Total)
+	line := fmt.Sprintf("%-28s %d/%d", status.Phase, status.Done, status.Total)
 	if p.rewrite {
 		line = "\r\x1b[K" + line
 	}
-	if over || !p.rewrite {
+	if finished || !p.rewrite {
 		line += "\n"
 	}
 	fmt.Fprint(p.out, line)

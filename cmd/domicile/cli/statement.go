@@ -17,8 +17,8 @@ import (
 
 func newResidencyCommand() *cobra.Command {
 	t := new(target)
-	report := saving(t, "report", api.Do.SaveResidency.Row, "Write a signed report of nodes, volumes, backups, keys, destinations and administrators")
-	verify := verifying("Check the signature of a report, without a running region", func(cmd *cobra.Command, ca, file string) error {
+	report := newDownloadCommand(t, "report", api.Do.SaveResidency.Spec, "Write a signed report of nodes, volumes, backups, keys, destinations and administrators")
+	verify := newVerifyCommand("Check the signature of a report, without a running region", func(cmd *cobra.Command, ca, file string) error {
 		s, err := readStatement(cmd, "--ca", ca, file)
 		if err != nil {
 			return err
@@ -26,37 +26,37 @@ func newResidencyCommand() *cobra.Command {
 		if !bytes.HasPrefix(s.Text, []byte(api.ResidencyTitle+"\n")) {
 			return fmt.Errorf("%s is not a residency report", file)
 		}
-		return t.Done(cmd.OutOrStdout(), "%s", signedBy(&s))
+		return t.PrintResult(cmd.OutOrStdout(), "%s", describeSignature(&s))
 	})
-	return group("residency", "Proof of where a region's data is", t, report, verify)
+	return newCommandGroup("residency", "Proof of where a region's data is", t, report, verify)
 }
 
 func newAuditExportCommand(t *target) *cobra.Command {
-	cmd := saving(t, "export", api.Do.ExportAudit.Row, "Write a whole audit log with its hash chains, signed")
-	cmd.Use, cmd.Args = "export [ORGANIZATION]", Arguments(cobra.MaximumNArgs(1))
+	cmd := newDownloadCommand(t, "export", api.Do.ExportAudit.Spec, "Write a whole audit log with its hash chains, signed")
+	cmd.Use, cmd.Args = "export [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
 	return cmd
 }
 
 func newAuditVerifyCommand(t *target) *cobra.Command {
 	var after, afterCA string
-	cmd := verifying("Prove that an export is whole and unchanged, without a running region", func(cmd *cobra.Command, ca, file string) error {
+	cmd := newVerifyCommand("Prove that an export is whole and unchanged, without a running region", func(cmd *cobra.Command, ca, file string) error {
 		s, log, err := readAuditLog(cmd, "--ca", ca, file)
 		if err != nil {
 			return err
 		}
 		if after != "" {
-			then, earlier, err := readAuditLog(cmd, "--after-ca", cmp.Or(afterCA, ca), after)
+			earlierStatement, earlier, err := readAuditLog(cmd, "--after-ca", cmp.Or(afterCA, ca), after)
 			if err != nil {
 				return err
 			}
-			if then.At.After(s.At) {
+			if earlierStatement.At.After(s.At) {
 				return Usagef("--after names the newer of the two exports")
 			}
-			if err := log.Continues(earlier, s.At); err != nil {
+			if err := log.VerifyContinuity(earlier, s.At); err != nil {
 				return fmt.Errorf("%s: %w", file, err)
 			}
 		}
-		cmd.PrintErrln(signedBy(&s))
+		cmd.PrintErrln(describeSignature(&s))
 		return t.print(cmd.OutOrStdout(), log, table{rows: [][]string{
 			{"log of", cmp.Or(log.Organization, "the region")}, {"rows", fmt.Sprint(log.Rows)}, {"of these older than the chain", fmt.Sprint(log.Unchained)},
 			{"rows pruned before them", fmt.Sprint(log.Pruned)}, {"values erased", fmt.Sprint(log.Erased)},
@@ -67,11 +67,11 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// saving is a command that writes the answer of an operation to a file.
-func saving(t *target, verb string, o api.Row, short string) *cobra.Command {
+// newDownloadCommand is a command that writes the answer of an operation to a file.
+func newDownloadCommand(t *target, verb string, o api.Spec, short string) *cobra.Command {
 	var out string
-	cmd := commandFor(verb, o, short, func(cmd *cobra.Command, args []string, _ any) error {
-		c, path, err := t.find(cmd, o, args)
+	cmd := newOperationCommand(verb, o, short, func(cmd *cobra.Command, args []string, _ any) error {
+		c, path, err := t.resolvePath(cmd, o, args)
 		if err != nil {
 			return err
 		}
@@ -80,7 +80,7 @@ func saving(t *target, verb string, o api.Row, short string) *cobra.Command {
 			return err
 		}
 		defer body.Close()
-		_, err = writeOut(cmd, out, func(w io.Writer) error {
+		_, err = writeOutput(cmd, out, func(w io.Writer) error {
 			_, err := io.Copy(w, body)
 			return err
 		})
@@ -90,12 +90,12 @@ func saving(t *target, verb string, o api.Row, short string) *cobra.Command {
 	return cmd
 }
 
-// maxStatement is above the largest audit log.
-const maxStatement = 1 << 30
+// maxStatementSize is above the largest audit log.
+const maxStatementSize = 1 << 30
 
-// verifying is a command that checks a signed file against a region's CA.
-func verifying(short string, run func(cmd *cobra.Command, ca, file string) error) *cobra.Command {
-	cmd := &cobra.Command{Use: "verify FILE", Short: short, Args: Arguments(cobra.ExactArgs(1))}
+// newVerifyCommand is a command that checks a signed file against a region's CA.
+func newVerifyCommand(short string, run func(cmd *cobra.Command, ca, file string) error) *cobra.Command {
+	cmd := &cobra.Command{Use: "verify FILE", Short: short, Args: ValidateArgs(cobra.ExactArgs(1))}
 	ca := cmd.Flags().String("ca", "ca.pem", "the region's CA `file`, which the operator gives you")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return run(cmd, *ca, args[0]) }
 	return cmd
@@ -107,23 +107,23 @@ func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statemen
 	if err != nil {
 		return s, fmt.Errorf("read the CA: %w", err)
 	}
-	f, err := openOr(file, cmd.InOrStdin())
+	f, err := openFileOrStdin(file, cmd.InOrStdin())
 	if err != nil {
 		return s, err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxStatement))
+	data, err := io.ReadAll(io.LimitReader(f, maxStatementSize))
 	if err == nil {
-		text, err = textfile.Decode(text)
+		data, err = textfile.Decode(data)
 	}
 	if err == nil {
-		s, err = authorities.Verify(text)
+		s, err = authorities.Verify(data)
 	}
 	switch {
 	case err == nil:
 		return s, nil
 	case errors.Is(err, seal.ErrChanged):
-		return s, fmt.Errorf("%s: %w%s; get the original file, or a new one", file, err, firstChange(seal.UnverifiedText(text)))
+		return s, fmt.Errorf("%s: %w%s; get the original file, or a new one", file, err, describeFirstChange(seal.UnverifiedText(data)))
 	case errors.Is(err, seal.ErrUnknownAuthority):
 		return s, fmt.Errorf("%s: it was signed under a CA that is not in %s; if the CA was replaced since, pass the ca.pem of that time as %s", file, ca, caFlag)
 	case errors.Is(err, seal.ErrRevoked):
@@ -132,13 +132,13 @@ func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statemen
 	return s, fmt.Errorf("%s: %w", file, err)
 }
 
-// firstChange says where the hashes of an audit log show a change. It returns "" for other texts.
-func firstChange(text []byte) string {
-	switch _, err := auditfile.Verify(text); {
+// describeFirstChange says where the hashes of an audit log show a change. It returns "" for other texts.
+func describeFirstChange(data []byte) string {
+	switch _, err := auditfile.Verify(data); {
 	case errors.Is(err, auditfile.ErrNotAnExport):
 		return ""
 	case err != nil:
-		return ": " + visible(err.Error())
+		return ": " + sanitize(err.Error())
 	}
 	return ": the hashes do not show where, so rows were removed at an end, rows without a hash were changed, or the hashes were replaced too"
 }
@@ -155,6 +155,6 @@ func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, 
 	return s, log, nil
 }
 
-func signedBy(s *seal.Statement) string {
-	return fmt.Sprintf("Unchanged since node %s of region %s, cluster %s, signed it at %s.", s.By.Node, s.By.Region, s.By.Cluster, second(s.At))
+func describeSignature(s *seal.Statement) string {
+	return fmt.Sprintf("Unchanged since node %s of region %s, cluster %s, signed it at %s.", s.By.Node, s.By.Region, s.By.Cluster, formatTimeWithSeconds(s.At))
 }

@@ -9,11 +9,11 @@ import (
 	"domicile/internal/api"
 )
 
-func TestDetailed(t *testing.T) {
+func TestDetailTable_formatsValues(t *testing.T) {
 	at := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
 	for name, test := range map[string]struct {
-		of   any
-		want string
+		value any
+		want  string
 	}{
 		"nothing":             {api.Organization{}, "phone: stays as provisioned"},
 		"no seconds":          {api.Organization{}, "unused sessions: -"},
@@ -28,7 +28,7 @@ func TestDetailed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var rows []string
-			for _, row := range detailed(test.of).rows {
+			for _, row := range detailTable(test.value).rows {
 				rows = append(rows, strings.Join(row, ": "))
 			}
 			if !slices.Contains(rows, test.want) {
@@ -36,27 +36,27 @@ func TestDetailed(t *testing.T) {
 			}
 		})
 	}
-	if rows := detailed(api.UserWithGroups{}).rows; slices.ContainsFunc(rows, func(row []string) bool { return row[0] == "deleted" }) {
+	if rows := detailTable(api.UserWithGroups{}).rows; slices.ContainsFunc(rows, func(row []string) bool { return row[0] == "deleted" }) {
 		t.Errorf("nobody was deleted: %q", rows)
 	}
 }
 
-func TestListed(t *testing.T) {
-	got := listed([]api.ScimClient{{}, {Tokens: make([]api.ScimToken, 2), RedirectURIs: []string{"a:", "b:"}}}, "URIS redirect_uris, TOKENS tokens", nil, "").rows
+func TestListTable_formatsLists(t *testing.T) {
+	got := listTable([]api.ScimClient{{}, {Tokens: make([]api.ScimToken, 2), RedirectURIs: []string{"a:", "b:"}}}, "URIS redirect_uris, TOKENS tokens", nil, "").rows
 	if want := [][]string{{"-", "0"}, {"a:,b:", "2"}}; !slices.EqualFunc(got, want, slices.Equal) {
 		t.Errorf("the rows are %q", got)
 	}
 }
 
-func TestChangesOf(t *testing.T) {
-	got := changesOf(&api.ConnectionRequest{Changes: []api.Change{{Field: "max_age", To: 31536000.0}, {Field: "domains", From: []any{"a", "b"}, To: []any{"a"}}}})
+func TestRequestChanges_showOldAndNewValues(t *testing.T) {
+	got := requestChangeRows(&api.ConnectionRequest{Changes: []api.Change{{Field: "max_age", To: 31536000.0}, {Field: "domains", From: []any{"a", "b"}, To: []any{"a"}}}})
 	if want := [][]string{{"change of max_age", "- -> 31536000"}, {"change of domains", "a, b -> a"}}; !slices.EqualFunc(got[1:], want, slices.Equal) {
 		t.Errorf("the changes are %q", got)
 	}
 }
 
-func TestGroupsOf(t *testing.T) {
-	got := groupsOf(&api.UserWithGroups{Groups: []api.UserGroup{{ID: "1", DisplayName: "Sales"}, {ID: "2", DisplayName: "Support"}}})
+func TestUserGroups_areListedByName(t *testing.T) {
+	got := userGroupsRow(&api.UserWithGroups{Groups: []api.UserGroup{{ID: "1", DisplayName: "Sales"}, {ID: "2", DisplayName: "Support"}}})
 	if want := [][]string{{"groups", "Sales, Support"}}; !slices.EqualFunc(got, want, slices.Equal) {
 		t.Errorf("the groups are %q", got)
 	}

@@ -16,51 +16,51 @@ import (
 
 func newTeamCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := noun[api.Team]{
-		target: t, columns: "NAME name, MEMBERS members, SOURCE source, SAME NAME same_name, ID id", none: "No teams.", first: "name, id",
+	n := resource[api.Team]{
+		target: t, columns: "NAME name, MEMBERS members, SOURCE source, SAME NAME same_name, ID id", emptyText: "No teams.", firstRows: "name, id",
 	}
-	members := noun[api.TeamMember]{
-		target: t, columns: "USER user_name, NAME display_name, ROLE role, WHY, ID id", none: "Nobody is in this team.",
-		computed: map[string]func(*api.TeamMember) string{"WHY": func(m *api.TeamMember) string { return strings.Join(reasons(m.Why), "; ") }},
+	members := resource[api.TeamMember]{
+		target: t, columns: "USER user_name, NAME display_name, ROLE role, WHY, ID id", emptyText: "Nobody is in this team.",
+		computed: map[string]func(*api.TeamMember) string{"WHY": func(m *api.TeamMember) string { return strings.Join(formatReasons(m.Why), "; ") }},
 	}
-	add := show(accessNoun(t), "add", do.PutTeamMember, "Put somebody in a team by hand, or give them another role in it")
+	add := newShowCommand(accessResource(t), "add", do.PutTeamMember, "Put somebody in a team by hand, or give them another role in it")
 	add.Example = "domicile team add acme Payments ada@acme.example --role administrator --expires 30d"
-	return group("team", "Teams of an organization, and who is in them", t,
-		list(n, "list", do.ListTeams, "List an organization's teams"),
-		show(n, "create", do.CreateTeam, "", "domicile team create acme --name Payments"),
-		show(n, "get", do.GetTeam, "Show a team"),
-		show(n, "update", do.UpdateTeam, "", "domicile team update acme Payments --name Billing"),
-		say(t, "delete", do.DeleteTeam, "", "Team %s is deleted."),
-		list(members, "members", do.ListTeamMembers, ""), add, newTeamRemoveCommand(t), newSetReferenceCommand(t, "team", "Payments"))
+	return newCommandGroup("team", "Teams of an organization, and who is in them", t,
+		newListCommand(n, "list", do.ListTeams, "List an organization's teams"),
+		newShowCommand(n, "create", do.CreateTeam, "", "domicile team create acme --name Payments"),
+		newShowCommand(n, "get", do.GetTeam, "Show a team"),
+		newShowCommand(n, "update", do.UpdateTeam, "", "domicile team update acme Payments --name Billing"),
+		newActionCommand(t, "delete", do.DeleteTeam, "", "Team %s is deleted."),
+		newListCommand(members, "members", do.ListTeamMembers, ""), add, newTeamRemoveCommand(t), newSetReferenceCommand(t, "team", "Payments"))
 }
 
-// findTeam finds a team by its id or its name.
-func findTeam(ctx context.Context, c *client, path, name string) (string, error) {
+// resolveTeam finds a team by its id or its name.
+func resolveTeam(ctx context.Context, c *client, path, name string) (string, error) {
 	err := c.call(ctx, http.MethodGet, path+"/"+url.PathEscape(name), nil, nil)
-	if statusOf(err) != http.StatusNotFound {
+	if errorStatus(err) != http.StatusNotFound {
 		return name, err
 	}
-	all, err := every[api.Team](ctx, c, path, "teams", url.Values{"prefix": {name}}, 0)
+	all, err := listAll[api.Team](ctx, c, path, "teams", url.Values{"prefix": {name}}, 0)
 	if err != nil {
 		return "", err
 	}
-	found := slices.DeleteFunc(all, func(t api.Team) bool { return !sameName(t.Name, name) })
+	found := slices.DeleteFunc(all, func(t api.Team) bool { return !equalNames(t.Name, name) })
 	if len(found) == 0 {
 		return "", fmt.Errorf("there is no team %q", name)
 	}
-	return only(found, name, func(t api.Team) (id, label string) { return t.ID, t.Source })
+	return requireSingleMatch(found, name, func(t api.Team) (id, label string) { return t.ID, t.Source })
 }
 
-// sameName reports whether two names are equal, ignoring letter case and invisible spaces.
-func sameName(a, b string) bool {
-	a, _ = text.Name(a)
-	b, _ = text.Name(b)
+// equalNames reports whether two names are equal, ignoring letter case and invisible spaces.
+func equalNames(a, b string) bool {
+	a, _ = text.ParseName(a)
+	b, _ = text.ParseName(b)
 	return strings.EqualFold(a, b)
 }
 
 func newTeamRemoveCommand(t *target) *cobra.Command {
-	o := api.Do.RemoveTeamMember.Row
-	return commandFor("remove", o, "Take back what somebody was given in a team by hand", func(cmd *cobra.Command, args []string, _ any) error {
-		return t.do(cmd, o, args, nil, "%s has no place by hand in %s any more.", args[2], args[1])
+	o := api.Do.RemoveTeamMember.Spec
+	return newOperationCommand("remove", o, "Take back what somebody was given in a team by hand", func(cmd *cobra.Command, args []string, _ any) error {
+		return t.sendAndReport(cmd, o, args, nil, "%s has no place by hand in %s any more.", args[2], args[1])
 	})
 }

@@ -9,77 +9,77 @@ import (
 	"domicile/text"
 )
 
-// texts is the value of a flag for a text or a list of texts, normalized as the API does it. Invalid input stays as it was typed: the API
+// stringsValue is the value of a flag for a text or a list of texts, normalized as the API does it. Invalid input stays as it was typed: the API
 // refuses it with the reason, together with all other errors.
-type texts struct {
-	all   *[]string
-	list  bool
-	name  string // of the kind
-	kind  text.Kind
-	among []string // the allowed values; none: any text of the kind
+type stringsValue struct {
+	values   *[]string
+	isList   bool
+	kindName string // of the kind
+	kind     text.Kind
+	allowed  []string // the allowed values; none: any text of the kind
 }
 
-// TextsVar adds a flag that takes texts of a kind of package text; it may be repeated.
-func TextsVar(flags *pflag.FlagSet, at *[]string, name, kind, usage string) {
-	value := &texts{all: at, list: true, name: kind}
+// StringsVar adds a flag that takes texts of a kind of package text; it may be repeated.
+func StringsVar(flags *pflag.FlagSet, p *[]string, name, kind, usage string) {
+	value := &stringsValue{values: p, isList: true, kindName: kind}
 	value.kind, _ = text.KindOf(kind)
 	flags.Var(value, name, usage)
 }
 
-// textsOf returns the value of a flag for a field of the API.
-func textsOf(f *api.Field, list bool) *texts {
-	value := &texts{all: new([]string), list: list, name: f.Rules["text"]}
-	value.kind, _ = text.KindOf(value.name)
-	if f.Is("enum") {
-		value.among = strings.Split(f.Rules["enum"], "|")
+// newStringsValue returns the value of a flag for a field of the API.
+func newStringsValue(f *api.Field, isList bool) *stringsValue {
+	value := &stringsValue{values: new([]string), isList: isList, kindName: f.Rules["text"]}
+	value.kind, _ = text.KindOf(value.kindName)
+	if f.HasRule("enum") {
+		value.allowed = strings.Split(f.Rules["enum"], "|")
 	}
 	return value
 }
 
 // Set implements pflag.Value. An empty text clears a list.
-func (t *texts) Set(given string) error {
-	if !t.list {
-		*t.all = []string{given}
+func (t *stringsValue) Set(s string) error {
+	if !t.isList {
+		*t.values = []string{s}
 	}
-	if given == "" {
+	if s == "" {
 		return nil
 	}
-	meant, err := t.read(given)
+	normalized, err := t.normalize(s)
 	if err != nil {
-		meant = []string{given}
+		normalized = []string{s}
 	}
-	if !t.list {
-		*t.all = nil
+	if !t.isList {
+		*t.values = nil
 	}
-	*t.all = append(*t.all, meant...)
+	*t.values = append(*t.values, normalized...)
 	return nil
 }
 
-func (t *texts) read(given string) ([]string, error) {
+func (t *stringsValue) normalize(s string) ([]string, error) {
 	switch {
-	case t.list && t.among != nil:
-		return text.Choices(given, t.among)
-	case t.among != nil:
-		one, err := text.Choice(given, t.among)
-		return []string{one}, err
-	case t.list:
-		return t.kind.List(given)
+	case t.isList && t.allowed != nil:
+		return text.ParseChoices(s, t.allowed)
+	case t.allowed != nil:
+		value, err := text.ParseChoice(s, t.allowed)
+		return []string{value}, err
+	case t.isList:
+		return t.kind.ParseList(s)
 	}
-	one, err := t.kind.Read(given)
-	return []string{one}, err
+	value, err := t.kind.Parse(s)
+	return []string{value}, err
 }
 
 // String implements pflag.Value.
-func (t *texts) String() string {
-	if t.all == nil { // pflag calls this on a zero value
+func (t *stringsValue) String() string {
+	if t.values == nil { // pflag calls this on a zero value
 		return ""
 	}
-	return strings.Join(*t.all, ",")
+	return strings.Join(*t.values, ",")
 }
 
 // Type implements pflag.Value.
-func (t *texts) Type() string {
-	if t.list {
+func (t *stringsValue) Type() string {
+	if t.isList {
 		return "strings"
 	}
 	return "string"

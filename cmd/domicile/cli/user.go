@@ -12,28 +12,28 @@ import (
 
 func newUserCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := noun[api.UserWithGroups]{
+	n := resource[api.UserWithGroups]{
 		target: t, columns: "USER NAME user_name, DISPLAY NAME display_name, SOURCE source, ACTIVE active, INVITED invitation.sent_at, UNTIL invitation.expires_at, CREATED created_at, ID id",
-		none: "No users.", first: "id, user name, display name, emails, external id, active, source, groups", more: groupsOf,
+		emptyText: "No users.", firstRows: "id, user name, display name, emails, external id, active, source, groups", extraRows: userGroupsRow,
 	}
-	deletedUsers := noun[api.UserWithGroups]{
-		target: t, columns: "USER NAME user_name, SOURCE source, DELETED deleted.at, BY deleted.actor, ERASED deleted.expires_at, ID id", none: "No deleted users.",
+	deleted := resource[api.UserWithGroups]{
+		target: t, columns: "USER NAME user_name, SOURCE source, DELETED deleted.at, BY deleted.actor, ERASED deleted.expires_at, ID id", emptyText: "No deleted users.",
 	}
-	return group("user", "Users of an organization", t,
-		list(n, "list", do.ListUsers, ""),
-		show(n, "get", do.GetUser, "Show a user, also a deleted one"),
+	return newCommandGroup("user", "Users of an organization", t,
+		newListCommand(n, "list", do.ListUsers, ""),
+		newShowCommand(n, "get", do.GetUser, "Show a user, also a deleted one"),
 		newUserInviteCommand(n),
-		show(n, "update", do.UpdateUser, "", "domicile user update acme ann@acme.example --name 'Ann Lee' --email ann.lee@acme.example"),
-		show(n, "reinvite", do.SendInvitation, ""),
-		say(t, "delete", do.DeleteUser, "", "User %s is deleted."),
+		newShowCommand(n, "update", do.UpdateUser, "", "domicile user update acme ann@acme.example --name 'Ann Lee' --email ann.lee@acme.example"),
+		newShowCommand(n, "reinvite", do.SendInvitation, ""),
+		newActionCommand(t, "delete", do.DeleteUser, "", "User %s is deleted."),
 		newUserConvertCommand(t), newUserRenameCommand(t),
-		list(deletedUsers, "deleted", do.ListDeletedUsers, "List the deleted users that may be restored"),
-		show(n, "restore", do.RestoreUser, ""), say(t, "erase", do.EraseUser, "", "User %s is erased."),
+		newListCommand(deleted, "deleted", do.ListDeletedUsers, "List the deleted users that may be restored"),
+		newShowCommand(n, "restore", do.RestoreUser, ""), newActionCommand(t, "erase", do.EraseUser, "", "User %s is erased."),
 		newGiveRoleCommand(t), newTakeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t), newSetReferenceCommand(t, "user", "ada@acme.example"))
 }
 
-// groupsOf names the groups that a user is in.
-func groupsOf(u *api.UserWithGroups) [][]string {
+// userGroupsRow names the groups that a user is in.
+func userGroupsRow(u *api.UserWithGroups) [][]string {
 	var names []string
 	for _, g := range u.Groups {
 		names = append(names, g.DisplayName)
@@ -41,15 +41,15 @@ func groupsOf(u *api.UserWithGroups) [][]string {
 	return [][]string{{"groups", orDash(strings.Join(names, ", "))}}
 }
 
-// calledSo is the name of a user argument in usage texts.
-const calledSo = "ID|NAME|EMAIL"
+// userPlaceholder is the name of a user argument in usage texts.
+const userPlaceholder = "ID|NAME|EMAIL"
 
-func newUserInviteCommand(n noun[api.UserWithGroups]) *cobra.Command {
+func newUserInviteCommand(n resource[api.UserWithGroups]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "invite ORGANIZATION EMAIL", Short: "Make a user by hand, whom the IdP does not see", Args: Arguments(cobra.ExactArgs(2)),
+		Use: "invite ORGANIZATION EMAIL", Short: "Make a user by hand, whom the IdP does not see", Args: ValidateArgs(cobra.ExactArgs(2)),
 		Example: "domicile user invite acme ada@acme.example --team Payments --team-role administrator --expires 14d",
 	}
-	fields := fieldsOf(cmd, reflect.TypeFor[api.NewUser]())
+	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewUser]())
 	teams := cmd.Flags().StringArray("team", nil, "id or name of a team to be in; may be repeated")
 	teamRole := cmd.Flags().String("team-role", "member", "role in these teams: member or administrator")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -68,7 +68,7 @@ func newUserInviteCommand(n noun[api.UserWithGroups]) *cobra.Command {
 		if len(invited) > 0 {
 			body["teams"] = invited
 		}
-		return n.show(cmd, api.Do.InviteUser.Row, args[:1], body)
+		return n.show(cmd, api.Do.InviteUser.Spec, args[:1], body)
 	}
 	return cmd
 }
@@ -77,17 +77,17 @@ func newUserConvertCommand(t *target) *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use: "convert ORGANIZATION ID|NAME|EMAIL… --to scim|invited", Short: "Hand users over to the IdP, or take them from it",
-		Args: Arguments(cobra.MinimumNArgs(2)),
+		Args: ValidateArgs(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if to != "scim" && to != "invited" {
 				return Usagef("--to must be scim or invited")
 			}
-			ids, err := t.users(cmd, args[0], args[1:]...)
+			ids, err := t.resolveUsers(cmd, args[0], args[1:]...)
 			if err != nil {
 				return err
 			}
-			n := noun[api.UserConversionResult]{target: t}
-			return n.show(cmd, api.Do.ConvertUsers.Row, args[:1], api.UserConversion{IDs: ids, To: to})
+			n := resource[api.UserConversionResult]{target: t}
+			return n.show(cmd, api.Do.ConvertUsers.Spec, args[:1], api.UserConversion{IDs: ids, To: to})
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "scim or invited (required)")
@@ -98,19 +98,19 @@ func newUserRenameCommand(t *target) *cobra.Command {
 	var dryRun bool
 	cmd := &cobra.Command{
 		Use: "rename ORGANIZATION", Short: "Change every user name to the primary e-mail address, all or none",
-		Args: Arguments(cobra.ExactArgs(1)),
+		Args: ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			n := noun[api.UserRenamingResult]{target: t, table: renamed}
-			return n.show(cmd, api.Do.RenameUsers.Row, args, api.UserRenaming{DryRun: dryRun})
+			n := resource[api.UserRenamingResult]{target: t, table: renameTable}
+			return n.show(cmd, api.Do.RenameUsers.Spec, args, api.UserRenaming{DryRun: dryRun})
 		},
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "tell what it would do, and what collides")
 	return cmd
 }
 
-// renamed shows a plan of new user names, or what was done.
-func renamed(r *api.UserRenamingResult) table {
-	t := table{headers: []string{"USER", "FROM", "TO", "COLLIDES WITH"}, none: "Every user has the address as name already."}
+// renameTable shows a plan of new user names, or what was done.
+func renameTable(r *api.UserRenamingResult) table {
+	t := table{headers: []string{"USER", "FROM", "TO", "COLLIDES WITH"}, emptyText: "Every user has the address as name already."}
 	for _, step := range r.Renames {
 		t.rows = append(t.rows, []string{step.ID, step.From, step.To, "-"})
 	}

@@ -71,19 +71,19 @@ func (b *balancer) handler(logger *slog.Logger) http.Handler {
 func (b *balancer) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body []byte
 	if r.Body != nil {
-		kept, err := io.ReadAll(io.LimitReader(r.Body, maxReplay+1))
+		buffered, err := io.ReadAll(io.LimitReader(r.Body, maxReplay+1))
 		if err != nil {
 			return nil, err
 		}
-		if len(kept) > maxReplay {
-			r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(kept), r.Body))
-			t := b.order()[0]
+		if len(buffered) > maxReplay {
+			r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(buffered), r.Body))
+			t := b.nextTargets()[0]
 			return b.send(r, t)
 		}
-		body = kept
+		body = buffered
 	}
-	var last error
-	for _, t := range b.order() {
+	var lastErr error
+	for _, t := range b.nextTargets() {
 		attempt := r.Clone(r.Context())
 		if body != nil {
 			attempt.Body = io.NopCloser(bytes.NewReader(body))
@@ -93,13 +93,13 @@ func (b *balancer) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err == nil {
 			return resp, nil
 		}
-		last = err
-		if r.Context().Err() != nil || !neverArrived(err) && r.Method != http.MethodGet && r.Method != http.MethodHead {
+		lastErr = err
+		if r.Context().Err() != nil || !isDialError(err) && r.Method != http.MethodGet && r.Method != http.MethodHead {
 			return nil, err
 		}
 		t.up.Store(false)
 	}
-	return nil, last
+	return nil, lastErr
 }
 
 func (b *balancer) send(r *http.Request, t *target) (*http.Response, error) {
@@ -107,8 +107,8 @@ func (b *balancer) send(r *http.Request, t *target) (*http.Response, error) {
 	return b.transport.RoundTrip(r)
 }
 
-// order lists the targets for one request: the ready ones in turn, then the others.
-func (b *balancer) order() []*target {
+// nextTargets lists the targets for one request: the ready ones in turn, then the others.
+func (b *balancer) nextTargets() []*target {
 	turn := int(b.next.Add(1) % uint64(len(b.targets)))
 	var ready, others []*target
 	for i := range b.targets {
@@ -122,7 +122,7 @@ func (b *balancer) order() []*target {
 	return append(ready, others...)
 }
 
-func neverArrived(err error) bool {
+func isDialError(err error) bool {
 	var op *net.OpError
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &op) && op.Op == "dial"
 }
@@ -133,8 +133,8 @@ func (b *balancer) watch(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		for _, t := range b.targets {
-			asking, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
-			t.up.Store(t.Ready(asking))
+			probeCtx, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
+			t.up.Store(t.Ready(probeCtx))
 			cancel()
 		}
 		select {

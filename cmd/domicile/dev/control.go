@@ -26,34 +26,34 @@ const maxSocketPath = len(syscall.RawSockaddrUnix{}.Path) - 1
 
 // actions are what `domicile dev ACTION NODE` may ask for.
 var actions = map[string]func(*region.Node) error{
-	"restart": func(n *region.Node) error { return errors.Join(ended(n, n.Stop), n.Start()) },
-	"stop":    func(n *region.Node) error { return ended(n, n.Stop) },
-	"kill":    func(n *region.Node) error { return ended(n, n.Kill) },
+	"restart": func(n *region.Node) error { return errors.Join(stopIfRunning(n, n.Stop), n.Start()) },
+	"stop":    func(n *region.Node) error { return stopIfRunning(n, n.Stop) },
+	"kill":    func(n *region.Node) error { return stopIfRunning(n, n.Kill) },
 	"pause":   func(n *region.Node) error { return n.Signal(syscall.SIGSTOP) },
 	"resume":  func(n *region.Node) error { return n.Signal(syscall.SIGCONT) },
 }
 
-// ended ends a node, unless it has ended already.
-func ended(n *region.Node, end func() error) error {
+// stopIfRunning ends a node, unless it has ended already.
+func stopIfRunning(n *region.Node, stop func() error) error {
 	if n.PID() == 0 {
 		return nil
 	}
-	return end()
+	return stop()
 }
 
 // Control asks the dev command that runs on dir to restart, stop, kill, pause or resume a node.
 func Control(ctx context.Context, dir, action, node string) error {
-	return tell(ctx, dir, http.MethodPost, action, node, "")
+	return sendControlRequest(ctx, dir, http.MethodPost, action, node, "")
 }
 
-// tell sends a request to the dev command that runs on dir.
-func tell(ctx context.Context, dir, method, what, name, text string) error {
+// sendControlRequest sends a request to the dev command that runs on dir.
+func sendControlRequest(ctx context.Context, dir, method, action, name, body string) error {
 	client := &http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", controlSocket(dir))
 		},
 	}}
-	request, err := http.NewRequestWithContext(ctx, method, "http://dev/"+what+"/"+url.PathEscape(name), strings.NewReader(text))
+	request, err := http.NewRequestWithContext(ctx, method, "http://dev/"+action+"/"+url.PathEscape(name), strings.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -62,12 +62,12 @@ func tell(ctx context.Context, dir, method, what, name, text string) error {
 		return fmt.Errorf("no dev command runs on %s; name its directory with --data (%w)", dir, err)
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, 4096))
+	respBody, err := io.ReadAll(io.LimitReader(resp.Body, 4096))
 	if err != nil {
 		return err
 	}
 	if resp.StatusCode != http.StatusNoContent {
-		return fmt.Errorf("%s %s: %s", what, name, strings.TrimSpace(string(answer)))
+		return fmt.Errorf("%s %s: %s", action, name, strings.TrimSpace(string(respBody)))
 	}
 	return nil
 }
@@ -92,18 +92,18 @@ func listenControl(dir string) (net.Listener, error) {
 // controlHandler runs actions, and brings dev.json up to date after each.
 func (in *installation) controlHandler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("PUT /dns/{name}", in.publish)
+	mux.HandleFunc("PUT /dns/{name}", in.handlePutDNS)
 	mux.HandleFunc("POST /{action}/{node}", func(w http.ResponseWriter, r *http.Request) {
-		action, known := actions[r.PathValue("action")]
+		action, ok := actions[r.PathValue("action")]
 		node := in.node(r.PathValue("node"))
-		if !known || node == nil {
+		if !ok || node == nil {
 			http.Error(w, "there is no such action or node", http.StatusNotFound)
 			return
 		}
 		if r.PathValue("action") == "restart" {
-			in.letIn(r.Context(), node)
+			in.allowRejoin(r.Context(), node)
 		}
-		if err := errors.Join(action(node), in.refresh()); err != nil {
+		if err := errors.Join(action(node), in.saveManifest()); err != nil {
 			http.Error(w, err.Error(), http.StatusConflict)
 			return
 		}
@@ -112,8 +112,8 @@ func (in *installation) controlHandler() http.Handler {
 	return mux
 }
 
-// letIn allows a removed node to join its region again if its data directory was emptied, as an operator would with member allow.
-func (in *installation) letIn(ctx context.Context, node *region.Node) {
+// allowRejoin allows a removed node to join its region again if its data directory was emptied, as an operator would with member allow.
+func (in *installation) allowRejoin(ctx context.Context, node *region.Node) {
 	if files, err := os.ReadDir(node.Data()); err != nil || len(files) > 0 {
 		return
 	}

@@ -31,13 +31,13 @@ type Options struct {
 	Logger     *slog.Logger
 }
 
-// ports is how many an installation takes from BasePort on, gaps included.
-const ports = 300
+// portCount is how many an installation takes from BasePort on, gaps included.
+const portCount = 300
 
 // Validate refuses options that would fail half-way: invalid ports, and a directory whose path is too long for a socket.
 func (o *Options) Validate() error {
-	if o.BasePort < 1 || o.BasePort > 1<<16-ports {
-		return fmt.Errorf("the first of %d ports must be 1 to %d, not %d", ports, 1<<16-ports, o.BasePort)
+	if o.BasePort < 1 || o.BasePort > 1<<16-portCount {
+		return fmt.Errorf("the first of %d ports must be 1 to %d, not %d", portCount, 1<<16-portCount, o.BasePort)
 	}
 	dir, err := filepath.Abs(o.Dir)
 	if err != nil {
@@ -53,11 +53,11 @@ func (o *Options) Validate() error {
 // installation is a running dev command.
 type installation struct {
 	Options
-	places  []place
-	regions []*region.Region
-	servers []func() // stop functions, in the order to stop
-	failed  chan error
-	names   *dnstest.Server
+	layouts   []regionLayout
+	regions   []*region.Region
+	stopFuncs []func() // stop functions, in the order to stop
+	failed    chan error
+	dns       *dnstest.Server
 
 	mu       sync.Mutex
 	manifest Manifest
@@ -80,13 +80,13 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
 		return fmt.Errorf("make %s: %w", o.Dir, err)
 	}
-	in := &installation{Options: o, places: places(o.BasePort), failed: make(chan error, 1)}
+	in := &installation{Options: o, layouts: regionLayouts(o.BasePort), failed: make(chan error, 1)}
 	defer func() { err = errors.Join(err, in.stop()) }()
 	control, err := listenControl(o.Dir)
 	if err != nil {
 		return err
 	}
-	in.servers = append(in.servers, func() { _ = control.Close() })
+	in.stopFuncs = append(in.stopFuncs, func() { _ = control.Close() })
 	if err := in.start(ctx); err != nil {
 		return err
 	}
@@ -125,11 +125,11 @@ func wipe(dir string) error {
 }
 
 func (in *installation) start(ctx context.Context) error {
-	old, err := oldManifest(in.Dir)
+	old, err := readManifestIfExists(in.Dir)
 	if err != nil {
 		return err
 	}
-	secret, err := region.Secret(in.secretFile())
+	secret, err := region.LoadOrCreateSecret(in.secretFile())
 	if err != nil {
 		return err
 	}
@@ -137,10 +137,10 @@ func (in *installation) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(in.startMail(), in.startNames()); err != nil {
+	if err := errors.Join(in.startMail(), in.startDNS()); err != nil {
 		return err
 	}
-	for _, p := range in.places {
+	for _, p := range in.layouts {
 		if err := in.startRegion(ctx, p); err != nil {
 			return err
 		}
@@ -150,14 +150,14 @@ func (in *installation) start(ctx context.Context) error {
 			return err
 		}
 	}
-	for i, p := range in.places {
+	for i, p := range in.layouts {
 		admin := in.admin(i)
 		org, err := seed(ctx, p, admin, provider.Issuer(), secret.Reveal(), old)
 		if err != nil {
 			return fmt.Errorf("seed region %s: %w", p.id, err)
 		}
-		org.Console = ownersConsole(p, org.Connection)
-		if in.manifest.Regions[i].Console, err = consoleLink(ctx, admin); err != nil {
+		org.Console = ownerConsoleURL(p, org.Connection)
+		if in.manifest.Regions[i].Console, err = createConsoleLink(ctx, admin); err != nil {
 			return err
 		}
 		in.manifest.Regions[i].Organizations = []OrganizationManifest{org}
@@ -165,7 +165,7 @@ func (in *installation) start(ctx context.Context) error {
 	in.mu.Lock()
 	in.complete = true
 	in.mu.Unlock()
-	return in.refresh()
+	return in.saveManifest()
 }
 
 // secretFile has the secret of all clients at the demo provider.
@@ -174,7 +174,7 @@ func (in *installation) secretFile() string { return filepath.Join(in.Dir, "idp-
 // startProvider runs the demo identity provider with a client per region, and with a client and people that no organization has yet.
 func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, error) {
 	cfg := oidctest.Config{Addr: region.Loopback(in.BasePort + 200), Demo: true}
-	for _, p := range in.places {
+	for _, p := range in.layouts {
 		d := demos[p.id]
 		cfg.Clients = append(cfg.Clients, oidctest.Client{ID: d.clientID(p.id), Secret: secret.Reveal()})
 		for i, person := range d.people {
@@ -197,40 +197,40 @@ func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, e
 		return nil, fmt.Errorf("start the demo identity provider: %w", err)
 	}
 	in.manifest.IdP.Issuer = provider.Issuer()
-	in.servers = append(in.servers, provider.Close)
+	in.stopFuncs = append(in.stopFuncs, provider.Close)
 	return provider, nil
 }
 
-func (in *installation) startRegion(ctx context.Context, p place) error {
-	r, err := in.prepare(ctx, p, in.places)
+func (in *installation) startRegion(ctx context.Context, p regionLayout) error {
+	r, err := in.prepare(ctx, p, in.layouts)
 	if err != nil {
 		return fmt.Errorf("prepare region %s: %w", p.id, err)
 	}
 	in.regions = append(in.regions, r)
-	told := RegionManifest{ID: p.id, Name: p.name, URL: p.url(), LoginURL: p.loginURL(), OperatorToken: r.Operator}
+	manifest := RegionManifest{ID: p.id, Name: p.name, URL: p.url(), LoginURL: p.loginURL(), OperatorToken: r.Operator}
 	for _, node := range r.Nodes {
-		node.Ended = in.nodeEnded
+		node.OnUnexpectedExit = in.onNodeExit
 		if err := node.Start(); err != nil {
 			return err
 		}
-		told.Nodes = append(told.Nodes, NodeManifest{ID: node.Name, URL: node.URL, Ops: node.Ops, Data: node.Data()})
+		manifest.Nodes = append(manifest.Nodes, NodeManifest{ID: node.Name, URL: node.URL, Ops: node.Ops, Data: node.Data()})
 	}
-	in.manifest.Regions = append(in.manifest.Regions, told)
-	listener, err := net.Listen("tcp", p.balancer())
+	in.manifest.Regions = append(in.manifest.Regions, manifest)
+	listener, err := net.Listen("tcp", p.balancerAddr())
 	if err != nil {
 		return fmt.Errorf("start the balancer of %s: %w", p.id, err)
 	}
 	b := newBalancer(r.Nodes)
-	watching, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	go b.watch(watching)
-	in.servers = append(in.servers, cancel)
+	watchCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	go b.watch(watchCtx)
+	in.stopFuncs = append(in.stopFuncs, cancel)
 	in.serve(listener, b.handler(in.Logger))
 	return nil
 }
 
 // admin is the operator's API of a region, by way of its balancer.
 func (in *installation) admin(i int) region.API {
-	return region.API{Client: in.regions[i].Client, Base: in.places[i].url() + "/api/v1", Token: in.regions[i].Operator}
+	return region.API{Client: in.regions[i].Client, Base: in.layouts[i].url() + "/api/v1", Token: in.regions[i].Operator}
 }
 
 // node returns a node by its name, nil if there is none.
@@ -245,15 +245,15 @@ func (in *installation) node(name string) *region.Node {
 	return nil
 }
 
-// nodeEnded tells the person at the terminal that a node died; it stays dead until it is restarted.
-func (in *installation) nodeEnded(node *region.Node, err error) {
+// onNodeExit tells the person at the terminal that a node died; it stays dead until it is restarted.
+func (in *installation) onNodeExit(node *region.Node, err error) {
 	fmt.Fprintf(in.Out, "node %s ended (%v); bring it back with: domicile dev restart %s --data %s\n", node.Name, err, node.Name, in.Dir)
-	in.fail(in.refresh())
+	in.fail(in.saveManifest())
 }
 
-// refresh writes dev.json with the current process ids. A start that fails half-way keeps the previous file, because a later start
+// saveManifest writes dev.json with the current process ids. A start that fails half-way keeps the previous file, because a later start
 // cannot recover its contents, such as tokens.
-func (in *installation) refresh() error {
+func (in *installation) saveManifest() error {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if !in.complete {
@@ -272,7 +272,7 @@ func (in *installation) refresh() error {
 func (in *installation) serve(listener net.Listener, handler http.Handler) {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
 	go func() { in.fail(server.Serve(listener)) }()
-	in.servers = append(in.servers, func() { _ = server.Close() })
+	in.stopFuncs = append(in.stopFuncs, func() { _ = server.Close() })
 }
 
 func (in *installation) fail(err error) {
@@ -287,14 +287,14 @@ func (in *installation) fail(err error) {
 
 // stop ends the balancers, then the nodes, together.
 func (in *installation) stop() error {
-	for i := len(in.servers) - 1; i >= 0; i-- {
-		in.servers[i]()
+	for i := len(in.stopFuncs) - 1; i >= 0; i-- {
+		in.stopFuncs[i]()
 	}
-	var wait sync.WaitGroup
-	faults := make([]error, len(in.regions))
+	var wg sync.WaitGroup
+	errs := make([]error, len(in.regions))
 	for i, r := range in.regions {
-		wait.Go(func() { faults[i] = r.Stop() })
+		wg.Go(func() { errs[i] = r.Stop() })
 	}
-	wait.Wait()
-	return errors.Join(faults...)
+	wg.Wait()
+	return errors.Join(errs...)
 }

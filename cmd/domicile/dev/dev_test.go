@@ -46,8 +46,8 @@ func TestMaxSocketPath(t *testing.T) {
 	}
 }
 
-// TestRun_refusesBeforeItDoesAnything: nothing is wiped, made or started.
-func TestRun_refusesBeforeItDoesAnything(t *testing.T) {
+// TestRun_validatesOptionsFirst: nothing is wiped, made or started.
+func TestRun_validatesOptionsFirst(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "installation")
 	if err := Run(t.Context(), Options{Dir: dir, BasePort: 70000, Fresh: true}); err == nil {
 		t.Fatal("a port that there is not was taken")
@@ -58,10 +58,10 @@ func TestRun_refusesBeforeItDoesAnything(t *testing.T) {
 }
 
 // The link for the owner begins a sign-in and carries nothing that would let somebody in without one.
-func TestOwnersConsole(t *testing.T) {
-	p := places(7100)[0]
+func TestOwnerConsoleURL(t *testing.T) {
+	p := regionLayouts(7100)[0]
 	want := p.loginURL() + "/initiate/c1?login_hint=ada%40acme.example&target_link_uri=%2Fconsole"
-	if got := ownersConsole(p, ConnectionManifest{ID: "c1"}); got != want {
+	if got := ownerConsoleURL(p, ConnectionManifest{ID: "c1"}); got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }

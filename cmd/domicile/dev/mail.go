@@ -18,20 +18,20 @@ import (
 )
 
 // The mail sink takes every mail of both regions and shows it on a page.
-func (o *Options) mailServer() string { return region.Loopback(o.BasePort + 225) }
-func (o *Options) mailInbox() string  { return region.Loopback(o.BasePort + 226) }
+func (o *Options) smtpAddr() string  { return region.Loopback(o.BasePort + 225) }
+func (o *Options) inboxAddr() string { return region.Loopback(o.BasePort + 226) }
 
-// mail returns the nodes' configuration for the mail sink.
-func (o *Options) mail(p place) config.Mail {
+// mailConfig returns the nodes' configuration for the mail sink.
+func (o *Options) mailConfig(p regionLayout) config.Mail {
 	return config.Mail{
-		SMTP: o.mailServer(), TLS: "none", From: fmt.Sprintf("Domicile <no-reply@%s.domicile.example>", p.id),
+		SMTP: o.smtpAddr(), TLS: "none", From: fmt.Sprintf("Domicile <no-reply@%s.domicile.example>", p.id),
 		Operators: []string{fmt.Sprintf("operator@%s.domicile.example", p.id)},
 	}
 }
 
-// phone returns the nodes' configuration for text messages: the mail sink receives them too, by webhook.
-func (o *Options) phone() config.Phone {
-	return config.Phone{Webhook: "http://" + o.mailInbox() + phonePath, SecretFile: o.phoneSecretFile()}
+// phoneConfig returns the nodes' configuration for text messages: the mail sink receives them too, by webhook.
+func (o *Options) phoneConfig() config.Phone {
+	return config.Phone{Webhook: "http://" + o.inboxAddr() + phonePath, SecretFile: o.phoneSecretFile()}
 }
 
 const phonePath = "/phone"
@@ -39,29 +39,29 @@ const phonePath = "/phone"
 func (o *Options) phoneSecretFile() string { return filepath.Join(o.Dir, "phone-secret") }
 
 func (in *installation) startMail() error {
-	secret, err := region.Secret(in.phoneSecretFile())
+	secret, err := region.LoadOrCreateSecret(in.phoneSecretFile())
 	if err != nil {
 		return err
 	}
 	sink := new(mailtest.Sink)
-	letters, err := net.Listen("tcp", in.mailServer())
+	smtpListener, err := net.Listen("tcp", in.smtpAddr())
 	if err != nil {
 		return fmt.Errorf("start the mail sink: %w", err)
 	}
-	inbox, err := net.Listen("tcp", in.mailInbox())
+	inbox, err := net.Listen("tcp", in.inboxAddr())
 	if err != nil {
 		return fmt.Errorf("start the mail sink: %w", err)
 	}
 	server := sink.Server()
-	go func() { in.fail(server.Serve(letters)) }()
-	in.servers = append(in.servers, func() { _ = server.Close() })
+	go func() { in.fail(server.Serve(smtpListener)) }()
+	in.stopFuncs = append(in.stopFuncs, func() { _ = server.Close() })
 	pages := http.NewServeMux()
 	pages.Handle("/", sink.Handler())
 	pages.Handle("POST "+phonePath, phonetest.Receiver(secret.Reveal(), func(m phone.Message) {
-		sink.Add(mailtest.Letter{Received: time.Now().UTC(), From: "Domicile", To: []string{m.To}, Subject: "To a telephone", Body: m.Text})
+		sink.Add(mailtest.Message{Received: time.Now().UTC(), From: "Domicile", To: []string{m.To}, Subject: "To a telephone", Body: m.Text})
 	}))
 	in.serve(inbox, pages)
-	in.manifest.Mail = MailManifest{SMTP: letters.Addr().String(), Inbox: "http://" + inbox.Addr().String()}
+	in.manifest.Mail = MailManifest{SMTP: smtpListener.Addr().String(), Inbox: "http://" + inbox.Addr().String()}
 	return nil
 }
 

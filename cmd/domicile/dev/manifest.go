@@ -84,7 +84,7 @@ type LoginManifest struct {
 	Owner    bool   `json:"owner,omitempty"` // of their organization, with all of its console
 }
 
-var owns = map[bool]string{true: "  owner of their organization"}
+var ownerSuffix = map[bool]string{true: "  owner of their organization"}
 
 // MailManifest is the mail sink.
 type MailManifest struct {
@@ -107,8 +107,8 @@ func ReadManifest(dir string) (Manifest, error) {
 	return m, nil
 }
 
-// oldManifest is ReadManifest, but a missing file is not an error.
-func oldManifest(dir string) (Manifest, error) {
+// readManifestIfExists is ReadManifest, but a missing file is not an error.
+func readManifestIfExists(dir string) (Manifest, error) {
 	m, err := ReadManifest(dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return Manifest{}, nil
@@ -164,7 +164,7 @@ func (m *Manifest) print(w io.Writer, dir string) {
 		if i > 0 {
 			fmt.Fprintf(t, "  \t\t")
 		}
-		fmt.Fprintf(t, "%s  password %s%s\n", u.Email, u.Password, owns[u.Owner])
+		fmt.Fprintf(t, "%s  password %s%s\n", u.Email, u.Password, ownerSuffix[u.Owner])
 	}
 	fmt.Fprintf(t, "  Demo provider\t\t%s  spare client %s, secret in %s, people at %s\n",
 		m.IdP.Issuer, m.IdP.Spare.ClientID, m.IdP.Spare.SecretFile, m.IdP.Spare.Domain)

@@ -12,39 +12,39 @@ import (
 )
 
 // The demo's DNS server is the only one that its nodes use to verify domains. `domicile dev dns` sets its records.
-func (o *Options) nameServer() string { return region.Loopback(o.BasePort + 230) }
+func (o *Options) dnsAddr() string { return region.Loopback(o.BasePort + 230) }
 
-func (in *installation) startNames() error {
-	server, err := dnstest.Listen(in.nameServer())
+func (in *installation) startDNS() error {
+	server, err := dnstest.Listen(in.dnsAddr())
 	if err != nil {
 		return fmt.Errorf("start the demo DNS: %w", err)
 	}
-	in.names = server
-	in.servers = append(in.servers, server.Close)
+	in.dns = server
+	in.stopFuncs = append(in.stopFuncs, server.Close)
 	in.manifest.DNS = server.Address
 	return nil
 }
 
-// maxRecord is how much text a TXT record of the demo has.
-const maxRecord = 1 << 10
+// maxRecordSize is how much text a TXT record of the demo has.
+const maxRecordSize = 1 << 10
 
-// publish handles PUT /dns/{name}: the body becomes the name's only TXT record; an empty body removes it.
-func (in *installation) publish(w http.ResponseWriter, r *http.Request) {
-	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRecord))
+// handlePutDNS handles PUT /dns/{name}: the body becomes the name's only TXT record; an empty body removes it.
+func (in *installation) handlePutDNS(w http.ResponseWriter, r *http.Request) {
+	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRecordSize))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
 	name := strings.ToLower(strings.TrimSuffix(r.PathValue("name"), "."))
 	if len(text) == 0 {
-		in.names.Set(name)
+		in.dns.SetTXT(name)
 	} else {
-		in.names.Set(name, string(text))
+		in.dns.SetTXT(name, string(text))
 	}
 	w.WriteHeader(http.StatusNoContent)
 }
 
 // Publish sets a name's only TXT record in the DNS of the dev command that runs on dir. An empty text removes it.
 func Publish(ctx context.Context, dir, name, text string) error {
-	return tell(ctx, dir, http.MethodPut, "dns", name, text)
+	return sendControlRequest(ctx, dir, http.MethodPut, "dns", name, text)
 }

@@ -46,40 +46,40 @@ func (d demo) email(p person) string { return p.login + "@" + d.domain }
 // clientID and clientSecret are the demo provider's registration of one region.
 func (d demo) clientID(region string) string { return "domicile-" + region + "-" + d.slug }
 
-// consoleLink makes a link that opens the console for the operator, once.
-func consoleLink(ctx context.Context, admin region.API) (string, error) {
-	var made struct {
+// createConsoleLink makes a link that opens the console for the operator, once.
+func createConsoleLink(ctx context.Context, admin region.API) (string, error) {
+	var created struct {
 		URL string `json:"url"`
 	}
-	err := admin.Do(ctx, http.MethodPost, "/console-links", nil, &made)
-	return made.URL, err
+	err := admin.Do(ctx, http.MethodPost, "/console-links", nil, &created)
+	return created.URL, err
 }
 
 // seed configures a region and creates its demo organization, unless an earlier start did.
-func seed(ctx context.Context, p place, admin region.API, issuer, secret string, old Manifest) (OrganizationManifest, error) {
+func seed(ctx context.Context, p regionLayout, admin region.API, issuer, secret string, old Manifest) (OrganizationManifest, error) {
 	d := demos[p.id]
-	if err := admin.Settle(ctx); err != nil {
+	if err := admin.ApplyDevSettings(ctx); err != nil {
 		return OrganizationManifest{}, err
 	}
 	if known, ok := old.organization(p.id, d.slug); ok {
-		var present struct {
+		var current struct {
 			ID string `json:"id"`
 		}
-		if err := admin.Do(ctx, http.MethodGet, "/organizations/"+known.ID, nil, &present); err == nil {
+		if err := admin.Do(ctx, http.MethodGet, "/organizations/"+known.ID, nil, &current); err == nil {
 			known.SCIM.Base = p.url() + "/scim/v2/" + known.ID
 			if known.Connection.Issuer == issuer {
 				return known, nil
 			}
-			connection, err := connect(ctx, admin, http.MethodPut, known.ID, "/"+known.Connection.ID, d.clientID(p.id), issuer, secret)
+			connection, err := saveConnection(ctx, admin, http.MethodPut, known.ID, "/"+known.Connection.ID, d.clientID(p.id), issuer, secret)
 			known.Connection = connection
 			return known, err
 		}
 	}
-	return found(ctx, p, admin, d, issuer, secret)
+	return createDemoOrganization(ctx, p, admin, d, issuer, secret)
 }
 
-// found creates the demo organization with a SCIM token, a connection and its provisioned people.
-func found(ctx context.Context, p place, admin region.API, d demo, issuer, secret string) (OrganizationManifest, error) {
+// createDemoOrganization creates the demo organization with a SCIM token, a connection and its provisioned people.
+func createDemoOrganization(ctx context.Context, p regionLayout, admin region.API, d demo, issuer, secret string) (OrganizationManifest, error) {
 	var none OrganizationManifest
 	var org, token struct {
 		ID    string `json:"id"`
@@ -93,7 +93,7 @@ func found(ctx context.Context, p place, admin region.API, d demo, issuer, secre
 	if err := admin.Do(ctx, http.MethodPost, path+"/scim-tokens", map[string]any{"name": "dev"}, &token); err != nil {
 		return none, err
 	}
-	connection, err := connect(ctx, admin, http.MethodPost, org.ID, "", d.clientID(p.id), issuer, secret)
+	connection, err := saveConnection(ctx, admin, http.MethodPost, org.ID, "", d.clientID(p.id), issuer, secret)
 	if err != nil {
 		return none, err
 	}
@@ -110,12 +110,12 @@ func found(ctx context.Context, p place, admin region.API, d demo, issuer, secre
 	if err := admin.Do(ctx, http.MethodPut, path+"/users/"+owner+"/roles/owner", map[string]any{}, nil); err != nil {
 		return none, err
 	}
-	return o, lead(ctx, admin, path+"/access")
+	return o, mapAdministrators(ctx, admin, path+"/access")
 }
 
-// ownersConsole starts the owner's sign-in as a tile of the demo provider does, so that one click there opens the console. It grants no
+// ownerConsoleURL starts the owner's sign-in as a tile of the demo provider does, so that one click there opens the console. It grants no
 // access by itself: the owner signs in as usual.
-func ownersConsole(p place, connection ConnectionManifest) string {
+func ownerConsoleURL(p regionLayout, connection ConnectionManifest) string {
 	d := demos[p.id]
 	query := url.Values{"login_hint": {d.email(d.people[0])}, "target_link_uri": {"/console"}}
 	return p.loginURL() + "/initiate/" + url.PathEscape(connection.ID) + "?" + query.Encode()
@@ -129,7 +129,7 @@ func provision(ctx context.Context, scim region.API, d demo) (owner string, err 
 		if person.groups == nil {
 			continue
 		}
-		var made struct {
+		var created struct {
 			ID string `json:"id"`
 		}
 		user := map[string]any{
@@ -137,15 +137,15 @@ func provision(ctx context.Context, scim region.API, d demo) (owner string, err 
 			"userName": d.email(person), "displayName": person.name, "active": true,
 			"emails": []map[string]any{{"value": d.email(person), "type": "work", "primary": true}},
 		}
-		if err := scim.Do(ctx, http.MethodPost, "/Users", user, &made); err != nil {
+		if err := scim.Do(ctx, http.MethodPost, "/Users", user, &created); err != nil {
 			return "", err
 		}
-		owner = cmp.Or(owner, made.ID)
+		owner = cmp.Or(owner, created.ID)
 		for _, group := range person.groups {
 			if members[group] == nil {
 				groups = append(groups, group)
 			}
-			members[group] = append(members[group], map[string]any{"value": made.ID})
+			members[group] = append(members[group], map[string]any{"value": created.ID})
 		}
 	}
 	for _, name := range groups {
@@ -159,22 +159,22 @@ func provision(ctx context.Context, scim region.API, d demo) (owner string, err 
 	return owner, nil
 }
 
-// lead maps the administrators' group to their role, in the same two steps as a person would.
-func lead(ctx context.Context, admin region.API, path string) error {
-	rules := map[string]any{
+// mapAdministrators maps the administrators' group to their role, in the same two steps as a person would.
+func mapAdministrators(ctx context.Context, admin region.API, path string) error {
+	mappings := map[string]any{
 		"mode": "auto", "auto": map[string]any{"roles": []map[string]any{{"group": administrators, "role": "administrator"}}},
 	}
 	var preview struct {
 		Digest string `json:"preview"`
 	}
-	if err := admin.Do(ctx, http.MethodPost, path+"/preview", rules, &preview); err != nil {
+	if err := admin.Do(ctx, http.MethodPost, path+"/preview", mappings, &preview); err != nil {
 		return err
 	}
-	rules["preview"] = preview.Digest
-	return admin.Do(ctx, http.MethodPut, path, rules, nil)
+	mappings["preview"] = preview.Digest
+	return admin.Do(ctx, http.MethodPut, path, mappings, nil)
 }
 
-func connect(ctx context.Context, admin region.API, method, org, id, clientID, issuer, secret string) (ConnectionManifest, error) {
+func saveConnection(ctx context.Context, admin region.API, method, org, id, clientID, issuer, secret string) (ConnectionManifest, error) {
 	var connection ConnectionManifest
 	body := map[string]any{
 		"issuer": issuer, "client_id": clientID, "client_secret": secret, "auth_method": "client_secret_basic",

@@ -10,26 +10,26 @@ import (
 )
 
 var (
-	putOrganization, putPerson, putTeam = organizations.putOne(), people.putOne(), teams.putOne()
+	putOrganization, putPerson, putTeam = organizations.upsertRowSQL(), people.upsertRowSQL(), teams.upsertRowSQL()
 
 	// Earlier events about somebody who is erased have no record, so the person may be missing.
-	ofPerson      = " FROM domicile.people WHERE organization_id = $1 AND NOT deleted AND id = "
-	putMembership = memberships.put("SELECT organization_id, $2::text, id, $4::text" + ofPerson + "$3")
-	putRoles      = roles.put("SELECT organization_id, id, unnest($3::text[])" + ofPerson + "$2")
+	fromPerson    = " FROM domicile.people WHERE organization_id = $1 AND NOT deleted AND id = "
+	putMembership = memberships.upsertSQL("SELECT organization_id, $2::text, id, $4::text" + fromPerson + "$3")
+	putRoles      = roles.upsertSQL("SELECT organization_id, id, unnest($3::text[])" + fromPerson + "$2")
 
 	// A DO block takes no arguments, so the rows to delete are passed in settings of the transaction.
-	nameGone         = "SELECT set_config('mirror.organization', $1, true), set_config('mirror.id', $2, true)"
-	goneOrganization = "organization_id = current_setting('mirror.organization')"
-	goneID           = "id = current_setting('mirror.id')"
+	setDeleteTarget   = "SELECT set_config('mirror.organization', $1, true), set_config('mirror.id', $2, true)"
+	matchOrganization = "organization_id = current_setting('mirror.organization')"
+	matchID           = "id = current_setting('mirror.id')"
 
 	removePerson = []string{
-		roles.remove(goneOrganization + " AND person_" + goneID), memberships.remove(goneOrganization + " AND person_" + goneID),
-		people.remove(goneOrganization + " AND " + goneID),
+		roles.deleteSQL(matchOrganization + " AND person_" + matchID), memberships.deleteSQL(matchOrganization + " AND person_" + matchID),
+		people.deleteSQL(matchOrganization + " AND " + matchID),
 	}
-	removeTeam         = []string{memberships.remove(goneOrganization + " AND team_" + goneID), teams.remove(goneOrganization + " AND " + goneID)}
+	removeTeam         = []string{memberships.deleteSQL(matchOrganization + " AND team_" + matchID), teams.deleteSQL(matchOrganization + " AND " + matchID)}
 	removeOrganization = []string{
-		roles.remove(goneOrganization), memberships.remove(goneOrganization), teams.remove(goneOrganization), people.remove(goneOrganization),
-		organizations.remove(goneID),
+		roles.deleteSQL(matchOrganization), memberships.deleteSQL(matchOrganization), teams.deleteSQL(matchOrganization), people.deleteSQL(matchOrganization),
+		organizations.deleteSQL(matchID),
 	}
 )
 
@@ -41,7 +41,7 @@ func (t *transaction) apply(ctx context.Context, events []api.Event) error {
 	for part := range slices.Chunk(events, batchSize) {
 		var batch pgx.Batch
 		for i := range part {
-			statementsOf(&part[i], func(statement string, args ...any) { batch.Queue(t.sql(statement), args...) })
+			emitStatements(&part[i], func(statement string, args ...any) { batch.Queue(t.qualify(statement), args...) })
 		}
 		if err := t.SendBatch(ctx, &batch).Close(); err != nil {
 			return err
@@ -50,10 +50,10 @@ func (t *transaction) apply(ctx context.Context, events []api.Event) error {
 	return nil
 }
 
-// statementsOf gives the statements for an event: none for groups, connections, sessions, and the types of later releases.
-func statementsOf(e *api.Event, run func(statement string, args ...any)) {
+// emitStatements gives the statements for an event: none for groups, connections, sessions, and the types of later releases.
+func emitStatements(e *api.Event, run func(statement string, args ...any)) {
 	remove := func(id string, statements []string) {
-		run(nameGone, e.Organization, id)
+		run(setDeleteTarget, e.Organization, id)
 		for _, statement := range statements {
 			run(statement)
 		}
@@ -78,9 +78,9 @@ func statementsOf(e *api.Event, run func(statement string, args ...any)) {
 	case "team.member.added", "team.member.changed":
 		run(putMembership, memberships.row(e)...)
 	case "team.member.removed":
-		run(memberships.remove("organization_id = $1 AND team_id = $2 AND person_id = $3"), e.Organization, e.Team.ID, e.User.ID)
+		run(memberships.deleteSQL("organization_id = $1 AND team_id = $2 AND person_id = $3"), e.Organization, e.Team.ID, e.User.ID)
 	case "role.changed":
-		run(roles.remove("organization_id = $1 AND person_id = $2 AND role <> ALL ($3)"), e.Organization, e.User.ID, rolesOf(e))
+		run(roles.deleteSQL("organization_id = $1 AND person_id = $2 AND role <> ALL ($3)"), e.Organization, e.User.ID, rolesOf(e))
 		run(putRoles, e.Organization, e.User.ID, rolesOf(e))
 	}
 }

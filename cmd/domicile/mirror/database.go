@@ -35,8 +35,8 @@ func NewDatabase(url seal.Secret, schema string) (*Database, error) {
 		return nil, errors.New("it must hold a URL such as " + example + ", and nothing else")
 	}
 	config, err := pgx.ParseConfig(url.Reveal())
-	if file, unread := errors.AsType[*fs.PathError](err); unread {
-		return nil, fmt.Errorf("the URL names a file that cannot be read: %w", file)
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return nil, fmt.Errorf("the URL names a file that cannot be read: %w", pathErr)
 	} else if err != nil {
 		return nil, errors.New("the URL is not like " + example + "?sslmode=verify-full: check its port and parameters, and percent-encode the password")
 	}
@@ -67,33 +67,33 @@ func (d *Database) State(ctx context.Context) (s State, err error) {
 	return s, err
 }
 
-// errOvertaken says that another mirror has changed the schema meanwhile.
-var errOvertaken = errors.New("another mirror was quicker")
+// errConcurrentUpdate says that another mirror has changed the schema meanwhile.
+var errConcurrentUpdate = errors.New("another mirror was quicker")
 
-// change runs a transaction with exclusive access to the schema. It fails if the schema is no longer in the expected state.
-func (d *Database) change(ctx context.Context, from *State, do func(*transaction) error) error {
+// update runs a transaction with exclusive access to the schema. It fails if the schema is no longer in the expected state.
+func (d *Database) update(ctx context.Context, from *State, do func(*transaction) error) error {
 	return d.transact(ctx, func(t *transaction) error {
 		// A mirror that hangs must not keep the lock. Limits that are meant for the application's queries would stop each snapshot, and
 		// deferred foreign keys would object too late.
 		err := t.run(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL statement_timeout = 0;
-			SET CONSTRAINTS ALL IMMEDIATE; SELECT pg_advisory_xact_lock(%d)`, d.lock()))
+			SET CONSTRAINTS ALL IMMEDIATE; SELECT pg_advisory_xact_lock(%d)`, d.lockID()))
 		if err != nil {
 			return err
 		}
-		now, err := t.state(ctx)
+		current, err := t.state(ctx)
 		if err != nil {
 			return err
 		}
-		if now.version != from.version || now.Position != from.Position || !sameFeed(&now.EventSource, &from.EventSource) ||
-			!slices.Equal(now.Attributes, from.Attributes) {
-			return errOvertaken
+		if current.version != from.version || current.Position != from.Position || !sameFeed(&current.EventSource, &from.EventSource) ||
+			!slices.Equal(current.Attributes, from.Attributes) {
+			return errConcurrentUpdate
 		}
 		return do(t)
 	})
 }
 
-// lock is the number of the schema's advisory lock, which can be taken before there is a table. All releases must agree on it.
-func (d *Database) lock() int64 {
+// lockID is the number of the schema's advisory lock, which can be taken before there is a table. All releases must agree on it.
+func (d *Database) lockID() int64 {
 	hash := fnv.New64a()
 	_, _ = hash.Write([]byte("domicile mirror " + d.schema))
 	return int64(hash.Sum64() >> 1)
@@ -106,13 +106,13 @@ func (d *Database) transact(ctx context.Context, do func(*transaction) error) er
 			return do(&transaction{tx, d.schema})
 		})
 	}
-	said, ok := errors.AsType[*pgconn.PgError](err)
+	pgErr, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok {
 		return err
 	}
 	// Retrying does not help against a wrong password, database, permission or table.
-	if slices.ContainsFunc([]string{"28", "3D", "42"}, func(class string) bool { return strings.HasPrefix(said.Code, class) }) {
-		return refusef("PostgreSQL, schema %s: %w", d.schema, said)
+	if slices.ContainsFunc([]string{"28", "3D", "42"}, func(class string) bool { return strings.HasPrefix(pgErr.Code, class) }) {
+		return permanentErrorf("PostgreSQL, schema %s: %w", d.schema, pgErr)
 	}
 	return fmt.Errorf("PostgreSQL, schema %s: %w", d.schema, err)
 }
@@ -128,7 +128,7 @@ func (d *Database) connect(ctx context.Context) error {
 	d.conn = conn
 	if encoding := conn.PgConn().ParameterStatus("server_encoding"); encoding != "UTF8" {
 		d.Close()
-		return refusef("the database has the encoding %s, and people's names need UTF8", encoding)
+		return permanentErrorf("the database has the encoding %s, and people's names need UTF8", encoding)
 	}
 	return nil
 }
@@ -139,12 +139,12 @@ type transaction struct {
 	schema string
 }
 
-// sql puts the schema's name in place of "domicile". Setting search_path instead would change what the application's triggers mean.
-func (t *transaction) sql(statement string) string {
+// qualify puts the schema's name in place of "domicile". Setting search_path instead would change what the application's triggers mean.
+func (t *transaction) qualify(statement string) string {
 	return strings.ReplaceAll(statement, "domicile.", `"`+t.schema+`".`)
 }
 
 func (t *transaction) run(ctx context.Context, statement string, args ...any) error {
-	_, err := t.Exec(ctx, t.sql(statement), args...)
+	_, err := t.Exec(ctx, t.qualify(statement), args...)
 	return err
 }

@@ -26,40 +26,42 @@ type Feed interface {
 // ErrMissed means that events were missed, and a snapshot is needed.
 var ErrMissed = errors.New("events were missed, or the region was restored")
 
-// Refusal is a permanent error. It stops a mirror.
-type Refusal struct{ Err error }
+// PermanentError is a permanent error. It stops a mirror.
+type PermanentError struct{ Err error }
 
 // Error implements error.
-func (r Refusal) Error() string { return r.Err.Error() }
+func (r PermanentError) Error() string { return r.Err.Error() }
 
 // Unwrap returns the cause.
-func (r Refusal) Unwrap() error { return r.Err }
+func (r PermanentError) Unwrap() error { return r.Err }
 
-func refusef(format string, args ...any) error { return Refusal{fmt.Errorf(format, args...)} }
+func permanentErrorf(format string, args ...any) error {
+	return PermanentError{fmt.Errorf(format, args...)}
+}
 
 // Mirror keeps the tables of a schema equal to a feed.
 type Mirror struct {
-	Feed     Feed
-	Database *Database
-	Of       string        // name or id of the only organization to mirror; "": all
-	Once     bool          // end when the tables have caught up
-	Patience time.Duration // give up after failing for this long; 0: never
-	Log      *slog.Logger
+	Feed         Feed
+	Database     *Database
+	Of           string        // name or id of the only organization to mirror; "": all
+	Once         bool          // end when the tables have caught up
+	RetryTimeout time.Duration // give up after failing for this long; 0: never
+	Log          *slog.Logger
 
-	source    api.EventSource
-	state     State
-	had       []string  // the source's attributes when the tables last matched it; nil: never
-	failing   time.Time // since when; zero: the last try went well
-	following bool      // the feed has answered since the last failure
-	missed    string    // a position from which the feed cannot continue
+	source           api.EventSource
+	state            State
+	syncedAttributes []string  // the source's attributes when the tables last matched it; nil: never
+	failingSince     time.Time // since when; zero: the last try went well
+	following        bool      // the feed has answered since the last failure
+	missed           string    // a position from which the feed cannot continue
 }
 
 const (
-	pollWait     = 10 * time.Second       // for events; an idle mirror updates its time this often
-	gatherFor    = 100 * time.Millisecond // between transactions, so that a busy region makes few of them
-	firstPause   = 100 * time.Millisecond // after a failure
-	longestPause = 5 * time.Second
-	applyTimeout = 10 * time.Minute
+	pollWait      = 10 * time.Second       // for events; an idle mirror updates its time this often
+	batchDelay    = 100 * time.Millisecond // between transactions, so that a busy region makes few of them
+	minRetryDelay = 100 * time.Millisecond // after a failure
+	maxRetryDelay = 5 * time.Second
+	applyTimeout  = 10 * time.Minute
 )
 
 // Run follows the feed until ctx ends, which is an error only with Once. It tries again after every error but a Refusal.
@@ -67,23 +69,23 @@ func (m *Mirror) Run(ctx context.Context) error {
 	defer m.Database.Close()
 	for {
 		err := m.follow(ctx)
-		_, refused := errors.AsType[Refusal](err)
+		_, permanent := errors.AsType[PermanentError](err)
 		switch {
-		case err == nil || refused:
+		case err == nil || permanent:
 			return err
 		case ctx.Err() != nil && m.Once:
 			return errors.New("interrupted before the tables had caught up")
 		case ctx.Err() != nil:
 			return nil
-		case m.failing.IsZero():
-			m.failing = time.Now()
+		case m.failingSince.IsZero():
+			m.failingSince = time.Now()
 		}
-		failed := time.Since(m.failing)
-		if m.Patience > 0 && failed >= m.Patience {
-			return fmt.Errorf("gave up after %s: %w", m.Patience, err)
+		elapsed := time.Since(m.failingSince)
+		if m.RetryTimeout > 0 && elapsed >= m.RetryTimeout {
+			return fmt.Errorf("gave up after %s: %w", m.RetryTimeout, err)
 		}
-		wait := min(max(failed/2, firstPause), longestPause)
-		m.Log.Warn("trying again", "in", wait.Round(firstPause), "error", err)
+		wait := min(max(elapsed/2, minRetryDelay), maxRetryDelay)
+		m.Log.Warn("trying again", "in", wait.Round(minRetryDelay), "error", err)
 		m.Database.Close()
 		_ = pause.For(ctx, wait)
 	}
@@ -91,25 +93,25 @@ func (m *Mirror) Run(ctx context.Context) error {
 
 // follow runs steps until one fails. It checks the source first: after a failure, another cluster may answer at the same address.
 func (m *Mirror) follow(ctx context.Context) error {
-	if err := m.identify(ctx); err != nil {
+	if err := m.resolveSource(ctx); err != nil {
 		return err
 	}
 	for m.following = false; ; {
 		caughtUp, err := m.step(ctx)
-		if err != nil && !errors.Is(err, errOvertaken) {
+		if err != nil && !errors.Is(err, errConcurrentUpdate) {
 			return err
 		}
 		if caughtUp && m.Once {
 			return nil
 		}
 		if caughtUp {
-			_ = pause.For(ctx, gatherFor)
+			_ = pause.For(ctx, batchDelay)
 		}
 	}
 }
 
-// identify finds out which feed is asked for.
-func (m *Mirror) identify(ctx context.Context) (err error) {
+// resolveSource finds out which feed is asked for.
+func (m *Mirror) resolveSource(ctx context.Context) (err error) {
 	if m.state, err = m.Database.State(ctx); err != nil {
 		return err
 	}
@@ -118,7 +120,7 @@ func (m *Mirror) identify(ctx context.Context) (err error) {
 		// The name of a deleted organization resolves to nothing, or to another organization.
 		if m.state.Organization != "" {
 			m.source, err = m.Feed.Source(ctx, m.state.Organization)
-			if _, refused := errors.AsType[Refusal](err); !refused && (err != nil || m.source.Gone) {
+			if _, permanent := errors.AsType[PermanentError](err); !permanent && (err != nil || m.source.Gone) {
 				return err
 			}
 		}
@@ -136,23 +138,23 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 		return false, err
 	}
 	if m.state.Region != "" && !sameFeed(&m.state.EventSource, &m.source) {
-		return false, refusef("schema %s is a copy of %s, and this is %s: choose another --schema", m.Database.schema, Describe(&m.state.EventSource), Describe(&m.source))
+		return false, permanentErrorf("schema %s is a copy of %s, and this is %s: choose another --schema", m.Database.schema, Describe(&m.state.EventSource), Describe(&m.source))
 	}
 	switch same := slices.Equal(m.state.Attributes, m.source.Attributes); {
 	case m.source.Gone:
-		return false, m.empty(ctx)
+		return false, m.clearTables(ctx)
 	case m.state.Position == "":
-		return false, m.snapshot(ctx, "the schema has none")
+		return false, m.loadSnapshot(ctx, "the schema has none")
 	case m.state.version < len(migrations):
-		return false, m.snapshot(ctx, "the schema is of an older release")
-	case !same && m.had != nil && slices.Equal(m.had, m.source.Attributes): // otherwise two mirrors would keep replacing each other's snapshot
-		return false, refusef("a mirror whose key has other attributes has taken over schema %s", m.Database.schema)
+		return false, m.loadSnapshot(ctx, "the schema is of an older release")
+	case !same && m.syncedAttributes != nil && slices.Equal(m.syncedAttributes, m.source.Attributes): // otherwise two mirrors would keep replacing each other's snapshot
+		return false, permanentErrorf("a mirror whose key has other attributes has taken over schema %s", m.Database.schema)
 	case !same:
-		return false, m.snapshot(ctx, "the key has other attributes")
+		return false, m.loadSnapshot(ctx, "the key has other attributes")
 	case m.state.Position == m.missed:
-		return false, m.snapshot(ctx, ErrMissed.Error())
+		return false, m.loadSnapshot(ctx, ErrMissed.Error())
 	}
-	m.had = cleanAll(m.source.Attributes)
+	m.syncedAttributes = sanitizeAll(m.source.Attributes)
 	return m.poll(ctx)
 }
 
@@ -162,7 +164,7 @@ func (m *Mirror) poll(ctx context.Context) (caughtUp bool, err error) {
 	if m.Once || !m.following {
 		wait = 0
 	}
-	page, err := m.read(ctx, wait)
+	page, err := m.readEvents(ctx, wait)
 	if errors.Is(err, ErrMissed) {
 		m.missed = m.state.Position
 	}
@@ -175,28 +177,28 @@ func (m *Mirror) poll(ctx context.Context) (caughtUp bool, err error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
-	err = m.Database.change(ctx, &m.state, func(t *transaction) error {
+	err = m.Database.update(ctx, &m.state, func(t *transaction) error {
 		if err := t.apply(ctx, page.Events); err != nil {
 			return err
 		}
 		return t.advance(ctx, page.Next, asOf)
 	})
-	if err != nil && !errors.Is(err, errOvertaken) {
+	if err != nil && !errors.Is(err, errConcurrentUpdate) {
 		return false, err
 	}
 	if !m.following {
 		m.Log.Info("following the feed", "of", Describe(&m.source), "schema", m.Database.schema, "position", page.Next)
 	}
-	m.following, m.failing = true, time.Time{}
+	m.following, m.failingSince = true, time.Time{}
 	return err == nil && !page.More, err
 }
 
-// maxChange is the most events of one change that are applied in one transaction.
-const maxChange = 200_000
+// maxChangeEvents is the most events of one change that are applied in one transaction.
+const maxChangeEvents = 200_000
 
-// read returns the next events, up to the end of a change, so that a person who switches teams is never seen in both or in neither. The
+// readEvents returns the next events, up to the end of a change, so that a person who switches teams is never seen in both or in neither. The
 // events of one change have the same time.
-func (m *Mirror) read(ctx context.Context, wait time.Duration) (api.Events, error) {
+func (m *Mirror) readEvents(ctx context.Context, wait time.Duration) (api.Events, error) {
 	all := api.Events{Next: m.state.Position}
 	for {
 		page, err := m.Feed.Events(ctx, m.source.Organization, all.Next, wait)
@@ -204,7 +206,7 @@ func (m *Mirror) read(ctx context.Context, wait time.Duration) (api.Events, erro
 			return all, err
 		}
 		all = api.Events{Events: append(all.Events, page.Events...), Next: page.Next, More: page.More && len(page.Events) > 0}
-		if !all.More || len(all.Events) >= maxChange {
+		if !all.More || len(all.Events) >= maxChangeEvents {
 			return all, nil
 		}
 		last := all.Events[len(all.Events)-1].Time
@@ -216,23 +218,23 @@ func (m *Mirror) read(ctx context.Context, wait time.Duration) (api.Events, erro
 	}
 }
 
-// empty removes the copy of an organization that is gone, and ends the mirror.
-func (m *Mirror) empty(ctx context.Context) error {
+// clearTables removes the copy of an organization that is gone, and ends the mirror.
+func (m *Mirror) clearTables(ctx context.Context) error {
 	if m.state.Region == "" {
-		return refusef("there is no organization %q in region %s", m.Of, m.source.Region)
+		return permanentErrorf("there is no organization %q in region %s", m.Of, m.source.Region)
 	}
-	err := m.Database.change(ctx, &m.state, func(t *transaction) error {
+	err := m.Database.update(ctx, &m.state, func(t *transaction) error {
 		s := staging{transaction: t}
 		return s.replace(ctx, m.state.version, &m.source, func() (string, error) { return "", nil })
 	})
 	if err != nil {
 		return err
 	}
-	what := "was deleted"
+	outcome := "was deleted"
 	if m.source.MovedTo != "" {
-		what = "has moved to " + m.source.MovedTo
+		outcome = "has moved to " + m.source.MovedTo
 	}
-	return refusef("organization %s %s; its rows are removed from schema %s", m.source.Organization, what, m.Database.schema)
+	return permanentErrorf("organization %s %s; its rows are removed from schema %s", m.source.Organization, outcome, m.Database.schema)
 }
 
 func sameFeed(a, b *api.EventSource) bool {

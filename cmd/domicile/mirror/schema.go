@@ -102,18 +102,18 @@ type State struct {
 
 // state reads the state. It is empty for a schema that no mirror has used.
 func (t *transaction) state(ctx context.Context) (s State, err error) {
-	var made bool
-	err = t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'mirror_version')`, t.schema).Scan(&made)
-	if err != nil || !made {
+	var exists bool
+	err = t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'mirror_version')`, t.schema).Scan(&exists)
+	if err != nil || !exists {
 		return s, err
 	}
-	if err := t.QueryRow(ctx, t.sql(`SELECT version FROM domicile.mirror_version`)).Scan(&s.version); err != nil {
+	if err := t.QueryRow(ctx, t.qualify(`SELECT version FROM domicile.mirror_version`)).Scan(&s.version); err != nil {
 		return s, err
 	}
 	if s.version > len(migrations) {
-		return s, refusef("schema %s has version %d, and this release knows %d: use a newer domicile", t.schema, s.version, len(migrations))
+		return s, permanentErrorf("schema %s has version %d, and this release knows %d: use a newer domicile", t.schema, s.version, len(migrations))
 	}
-	err = t.QueryRow(ctx, t.sql(`SELECT region, cluster, organization_id, attributes, position, as_of,
+	err = t.QueryRow(ctx, t.qualify(`SELECT region, cluster, organization_id, attributes, position, as_of,
 		greatest(extract(epoch FROM clock_timestamp() - as_of), 0)::float8 FROM domicile.mirror`),
 	).Scan(&s.Region, &s.Cluster, &s.Organization, &s.Attributes, &s.Position, &s.AsOf, &s.Behind)
 	if errors.Is(err, pgx.ErrNoRows) {
@@ -128,12 +128,12 @@ func (t *transaction) migrate(ctx context.Context, from int) error {
 		return nil
 	}
 	// IF NOT EXISTS would require the permission to create schemas, even if the schema exists.
-	var there bool
-	if err := t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname = $1)`, t.schema).Scan(&there); err != nil {
+	var exists bool
+	if err := t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname = $1)`, t.schema).Scan(&exists); err != nil {
 		return err
 	}
 	steps := migrations[from:]
-	if !there {
+	if !exists {
 		steps = append([]string{"CREATE SCHEMA " + pgx.Identifier{t.schema}.Sanitize()}, steps...)
 	}
 	for _, step := range steps {
@@ -144,11 +144,11 @@ func (t *transaction) migrate(ctx context.Context, from int) error {
 	return t.run(ctx, `UPDATE domicile.mirror_version SET version = $1`, len(migrations))
 }
 
-// claim stores the source of the tables, as of the beginning of the transaction.
-func (t *transaction) claim(ctx context.Context, source *api.EventSource, position string) error {
+// saveSource stores the source of the tables, as of the beginning of the transaction.
+func (t *transaction) saveSource(ctx context.Context, source *api.EventSource, position string) error {
 	return t.run(ctx, `INSERT INTO domicile.mirror VALUES (true, $1, $2, $3, $4, $5, now()) ON CONFLICT (one)
 		DO UPDATE SET attributes = excluded.attributes, position = excluded.position, as_of = excluded.as_of`,
-		source.Region, source.Cluster, source.Organization, cleanAll(source.Attributes), position)
+		source.Region, source.Cluster, source.Organization, sanitizeAll(source.Attributes), position)
 }
 
 // advance stores the position, and the time up to which the tables are current; nil: now.

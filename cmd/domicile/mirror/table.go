@@ -10,22 +10,22 @@ import (
 
 // table says how events become rows of a table.
 type table struct {
-	name   string
-	key    []string
-	values []string
-	row    func(*api.Event) []any // key and values; nil: a table with several rows for an event
-	held   bool                   // a foreign key may block a deletion: the row is then emptied; the last value is the column deleted
+	name       string
+	key        []string
+	values     []string
+	row        func(*api.Event) []any // key and values; nil: a table with several rows for an event
+	softDelete bool                   // a foreign key may block a deletion: the row is then emptied; the last value is the column deleted
 }
 
 var (
 	organizations = &table{
-		name: "organizations", key: []string{"id"}, values: strings.Fields("reference_id slug name domains suspended deleted"), held: true,
+		name: "organizations", key: []string{"id"}, values: strings.Fields("reference_id slug name domains suspended deleted"), softDelete: true,
 		row: func(e *api.Event) []any {
-			return []any{e.Organization, orNull(e.ReferenceID), orNull(e.Slug), clean(e.Name), cleanAll(e.Domains), e.Suspended, false}
+			return []any{e.Organization, orNull(e.ReferenceID), orNull(e.Slug), sanitize(e.Name), sanitizeAll(e.Domains), e.Suspended, false}
 		},
 	}
 	people = &table{
-		name: "people", key: []string{"organization_id", "id"}, held: true,
+		name: "people", key: []string{"organization_id", "id"}, softDelete: true,
 		values: strings.Fields(`reference_id user_name display_name email email_verified emails external_id phone phone_confirmed active source
 			attributes created_at updated_at deleted`),
 		row: func(e *api.Event) []any {
@@ -34,16 +34,16 @@ var (
 				email = u.Emails[0]
 			}
 			return []any{
-				e.Organization, u.ID, orNull(u.ReferenceID), clean(u.UserName), orNull(u.DisplayName), orNull(email), u.Verified != nil && *u.Verified,
-				cleanAll(u.Emails), orNull(u.ExternalID), orNull(u.Phone), u.Confirmed, *u.Active, u.Source,
-				document(u.Attributes), u.Created, u.Modified, false,
+				e.Organization, u.ID, orNull(u.ReferenceID), sanitize(u.UserName), orNull(u.DisplayName), orNull(email), u.Verified != nil && *u.Verified,
+				sanitizeAll(u.Emails), orNull(u.ExternalID), orNull(u.Phone), u.Confirmed, *u.Active, u.Source,
+				toJSONB(u.Attributes), u.Created, u.Modified, false,
 			}
 		},
 	}
 	teams = &table{
-		name: "teams", key: []string{"organization_id", "id"}, values: strings.Fields("reference_id name deleted"), held: true,
+		name: "teams", key: []string{"organization_id", "id"}, values: strings.Fields("reference_id name deleted"), softDelete: true,
 		row: func(e *api.Event) []any {
-			return []any{e.Organization, e.Team.ID, orNull(e.Team.ReferenceID), clean(e.Team.Name), false}
+			return []any{e.Organization, e.Team.ID, orNull(e.Team.ReferenceID), sanitize(e.Team.Name), false}
 		},
 	}
 	memberships = &table{
@@ -59,46 +59,46 @@ var (
 // rolesOf lists the roles in a role.changed event.
 func rolesOf(e *api.Event) []string {
 	if e.Role == "" {
-		return cleanAll(e.Roles)
+		return sanitizeAll(e.Roles)
 	}
-	return append(cleanAll(e.Roles), e.Role)
+	return append(sanitizeAll(e.Roles), e.Role)
 }
 
 func (t *table) columns() []string { return slices.Concat(t.key, t.values) }
 
-// list writes a pattern for each column, with the column's name in place of ?.
-func list(columns []string, pattern, between string) string {
+// joinColumns writes a pattern for each column, with the column's name in place of ?.
+func joinColumns(columns []string, pattern, sep string) string {
 	all := make([]string, len(columns))
 	for i, column := range columns {
 		all[i] = strings.ReplaceAll(pattern, "?", column)
 	}
-	return strings.Join(all, between)
+	return strings.Join(all, sep)
 }
 
-// put returns a statement that stores the rows of a query. A row that stays the same is not written, and fires no update trigger.
-func (t *table) put(rows string) string {
-	statement := fmt.Sprintf("INSERT INTO domicile.%s AS t (%s) %s ON CONFLICT (%s) DO ", t.name, list(t.columns(), "?", ", "), rows, list(t.key, "?", ", "))
+// upsertSQL returns a statement that stores the rows of a query. A row that stays the same is not written, and fires no update trigger.
+func (t *table) upsertSQL(rows string) string {
+	statement := fmt.Sprintf("INSERT INTO domicile.%s AS t (%s) %s ON CONFLICT (%s) DO ", t.name, joinColumns(t.columns(), "?", ", "), rows, joinColumns(t.key, "?", ", "))
 	if len(t.values) == 0 {
 		return statement + "NOTHING"
 	}
 	return statement + fmt.Sprintf("UPDATE SET %s WHERE (%s) IS DISTINCT FROM (%s)",
-		list(t.values, "? = excluded.?", ", "), list(t.values, "t.?", ", "), list(t.values, "excluded.?", ", "))
+		joinColumns(t.values, "? = excluded.?", ", "), joinColumns(t.values, "t.?", ", "), joinColumns(t.values, "excluded.?", ", "))
 }
 
-// putOne returns a statement that stores its arguments as one row.
-func (t *table) putOne() string {
+// upsertRowSQL returns a statement that stores its arguments as one row.
+func (t *table) upsertRowSQL() string {
 	arguments := make([]string, len(t.columns()))
 	for i := range arguments {
 		arguments[i] = fmt.Sprint("$", i+1)
 	}
-	return t.put("VALUES (" + strings.Join(arguments, ", ") + ")")
+	return t.upsertSQL("VALUES (" + strings.Join(arguments, ", ") + ")")
 }
 
-// remove returns a statement that deletes the rows t that meet a condition. If an application's foreign key holds one, an error would stop the
+// deleteSQL returns a statement that deletes the rows t that meet a condition. If an application's foreign key holds one, an error would stop the
 // mirror, and later deactivations with it. So that row stays with nothing but its key.
-func (t *table) remove(condition string) string {
+func (t *table) deleteSQL(condition string) string {
 	all := fmt.Sprintf("DELETE FROM domicile.%s t WHERE %s", t.name, condition)
-	if !t.held {
+	if !t.softDelete {
 		return all
 	}
 	return fmt.Sprintf(`DO $$ DECLARE gone record; BEGIN
@@ -109,5 +109,5 @@ func (t *table) remove(condition string) string {
 		EXCEPTION WHEN integrity_constraint_violation THEN
 			UPDATE domicile.%[2]s SET %[6]s, deleted = true WHERE %[5]s AND NOT deleted;
 		END; END LOOP;
-	END $$`, all, t.name, condition, list(t.key, "?", ", "), list(t.key, "? = gone.?", " AND "), list(t.values[:len(t.values)-1], "? = DEFAULT", ", "))
+	END $$`, all, t.name, condition, joinColumns(t.key, "?", ", "), joinColumns(t.key, "? = gone.?", " AND "), joinColumns(t.values[:len(t.values)-1], "? = DEFAULT", ", "))
 }

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// clean replaces the one character that PostgreSQL cannot store in text.
-func clean(text string) string { return strings.ReplaceAll(text, "\x00", "\uFFFD") }
+// sanitize replaces the one character that PostgreSQL cannot store in text.
+func sanitize(text string) string { return strings.ReplaceAll(text, "\x00", "\uFFFD") }
 
-// cleanAll never returns nil, which would be NULL.
-func cleanAll(texts []string) []string {
+// sanitizeAll never returns nil, which would be NULL.
+func sanitizeAll(texts []string) []string {
 	all := make([]string, len(texts))
 	for i, text := range texts {
-		all[i] = clean(text)
+		all[i] = sanitize(text)
 	}
 	return all
 }
@@ -22,11 +22,11 @@ func orNull(text string) any {
 	if text == "" {
 		return nil
 	}
-	return clean(text)
+	return sanitize(text)
 }
 
-// document returns attributes as an object that jsonb takes.
-func document(attributes map[string]json.RawMessage) string {
+// toJSONB returns attributes as an object that jsonb takes.
+func toJSONB(attributes map[string]json.RawMessage) string {
 	if len(attributes) == 0 {
 		return "{}"
 	}
@@ -35,26 +35,26 @@ func document(attributes map[string]json.RawMessage) string {
 	in := json.NewDecoder(bytes.NewReader(raw))
 	in.UseNumber()
 	_ = in.Decode(&object)
-	raw, _ = json.Marshal(cleanValue(object))
+	raw, _ = json.Marshal(sanitizeValue(object))
 	return string(raw)
 }
 
-func cleanValue(value any) any {
+func sanitizeValue(value any) any {
 	switch value := value.(type) {
 	case string:
-		return clean(value)
+		return sanitize(value)
 	case json.Number: // JSON numbers are unbounded, PostgreSQL's are not
 		if _, exponent, _ := strings.Cut(strings.ToLower(string(value)), "e"); len(value) > 1000 || len(strings.TrimLeft(exponent, "+-")) > 3 {
 			return string(value)
 		}
 	case []any:
 		for i := range value {
-			value[i] = cleanValue(value[i])
+			value[i] = sanitizeValue(value[i])
 		}
 	case map[string]any:
 		object := make(map[string]any, len(value))
 		for name, member := range value {
-			object[clean(name)] = cleanValue(member)
+			object[sanitize(name)] = sanitizeValue(member)
 		}
 		return object
 	}

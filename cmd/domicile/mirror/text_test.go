@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestDocument(t *testing.T) {
+func TestToJSONB(t *testing.T) {
 	for given, want := range map[string]string{
 		`{}`:                                  `{}`,
 		`{"a\u0000":[{"b\u0000":"\u0000"}]}`:  `{"a�":[{"b�":"�"}]}`,
@@ -18,7 +18,7 @@ func TestDocument(t *testing.T) {
 		if err := json.Unmarshal([]byte(given), &attributes); err != nil {
 			t.Fatal(err)
 		}
-		if got := document(attributes); got != want {
+		if got := toJSONB(attributes); got != want {
 			t.Errorf("%s is stored as %s, want %s", given, got, want)
 		}
 	}
@@ -31,7 +31,7 @@ func FuzzDocument(f *testing.F) {
 		if json.Unmarshal([]byte(given), &attributes) != nil {
 			return
 		}
-		got := document(attributes)
+		got := toJSONB(attributes)
 		if !json.Valid([]byte(got)) || got[0] != '{' || strings.Contains(strings.ReplaceAll(got, `\\`, "_"), `\u0000`) {
 			t.Errorf("%s is stored as %s", given, got)
 		}

@@ -8,9 +8,9 @@ import (
 	"domicile/cmd/domicile/node/config"
 )
 
-// findAuthorityKey returns an error if ca.key is beside the node's credentials. It does not open the file: the key is
+// checkNoAuthorityKey returns an error if ca.key is beside the node's credentials. It does not open the file: the key is
 // misplaced even if this user cannot read it.
-func findAuthorityKey(cfg config.Config) error {
+func checkNoAuthorityKey(cfg config.Config) error {
 	for _, credential := range []string{cfg.Peer.CAFile, cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.KeyringFile} {
 		path := filepath.Join(filepath.Dir(credential), "ca.key")
 		if _, err := os.Stat(path); err == nil && credential != "" {

@@ -18,7 +18,7 @@ import (
 type backups struct {
 	store        *backup.Store
 	bootstrap    *cluster.BootstrapCheck
-	keeper       *backup.Keeper
+	keeper       *backup.Scheduler
 	onDataVolume atomic.Bool
 }
 
@@ -29,7 +29,7 @@ func newBackups(cfg config.Config, k keys, logger *slog.Logger) (*backups, error
 	if cfg.Backup.To == "" {
 		return new(backups), nil
 	}
-	store, err := newStore(cfg, k.credentials.Identity(), k.keyring, k.backupSecret)
+	store, err := newBackupStore(cfg, k.credentials.Identity(), k.keyring, k.backupSecret)
 	if err != nil {
 		return nil, err
 	}
@@ -37,15 +37,15 @@ func newBackups(cfg config.Config, k keys, logger *slog.Logger) (*backups, error
 	return &backups{store: store, bootstrap: &cluster.BootstrapCheck{Check: guard.Check, Interval: bootstrapInterval}}, nil
 }
 
-// schedule connects the store to the ledger, and returns the job that takes scheduled backups; nil without a store.
-func (b *backups) schedule(cfg config.Config, o *observability, node *cluster.Node, service *admin.Service) func(context.Context) error {
+// newJob connects the store to the ledger, and returns the job that takes scheduled backups; nil without a store.
+func (b *backups) newJob(cfg config.Config, o *observability, node *cluster.Node, service *admin.Service) func(context.Context) error {
 	if b.store == nil {
 		return nil
 	}
-	b.store.Lineage = func(ctx context.Context) (backup.Lineage, error) { return backup.LineageOf(ctx, node) }
+	b.store.Lineage = func(ctx context.Context) (backup.Lineage, error) { return backup.ReadLineage(ctx, node) }
 	b.keeper = backup.New(backup.Config{
-		Store: b.store, Every: cfg.Backup.Every, Retention: backup.Retention(cfg.Backup.Keep),
-		Take: service.Backup, Leads: func() bool { return leads(node) }, Now: time.Now, Logger: o.logger,
+		Store: b.store, Interval: cfg.Backup.Every, Retention: backup.Retention(cfg.Backup.Keep),
+		Take: service.Backup, IsLeader: func() bool { return isLeader(node) }, Now: time.Now, Logger: o.logger,
 	})
 	o.registry.MustRegister(b.keeper)
 	return b.keeper.Run
@@ -54,7 +54,7 @@ func (b *backups) schedule(cfg config.Config, o *observability, node *cluster.No
 // watchVolume warns if the backups are on the data volume. It checks every minute, because mounts come and go.
 func (b *backups) watchVolume(ctx context.Context, logger *slog.Logger) {
 	for b.store != nil && ctx.Err() == nil {
-		same := b.store.OnDataVolume(ctx)
+		same := b.store.IsOnDataVolume(ctx)
 		if before := b.onDataVolume.Swap(same); same && !before {
 			logger.Warn(backup.DataVolumeWarning)
 		}
@@ -67,7 +67,7 @@ func (b *backups) warnings() (codes []string) {
 	if b.keeper == nil {
 		return nil
 	}
-	if block := b.keeper.Blocked(); block != "" {
+	if block := b.keeper.BlockReason(); block != "" {
 		codes = append(codes, string(block))
 	}
 	if b.onDataVolume.Load() {

@@ -18,15 +18,15 @@ import (
 	"domicile/internal/egress"
 )
 
-// onVolume returns a node whose data and backups are on one volume. /dev/shm is a file system of its own, as such a volume is.
-func onVolume(t *testing.T) *place {
+// newNodeWithSharedVolume returns a node whose data and backups are on one volume. /dev/shm is a file system of its own, as such a volume is.
+func newNodeWithSharedVolume(t *testing.T) *testNode {
 	volume, err := os.MkdirTemp("/dev/shm", "domicile-")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(volume) })
-	p := newPlace(t)
-	p.change("domicile.yaml", "data_dir: ", fmt.Sprintf("backup: {to: %s}\ndata_dir: %[1]s/data #", volume))
+	p := newTestNode(t)
+	p.replaceInFile("domicile.yaml", "data_dir: ", fmt.Sprintf("backup: {to: %s}\ndata_dir: %[1]s/data #", volume))
 	return p
 }
 
@@ -44,28 +44,28 @@ func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
 		bucket:                      {"backup.s3.allow_private: 127.0.0.0/8 opens nothing", "must be in backup.s3.allow_private"},
 		mail:                        {"mail.oauth.allow_private: 127.0.0.0/8 opens nothing", "must be in mail.oauth.allow_private"},
 	} {
-		p := newPlace(t)
-		p.change("domicile.yaml", "log:", strings.ReplaceAll(replacer.Replace(section), "DIR", p.dir)+"\nlog:")
-		verdict, err := Check(t.Context(), p.config())
-		if err != nil || !slices.EqualFunc(verdict.Warnings, want, strings.Contains) {
-			t.Errorf("%s: got %q, %v; want %q", section, verdict.Warnings, err, want)
+		p := newTestNode(t)
+		p.replaceInFile("domicile.yaml", "log:", strings.ReplaceAll(replacer.Replace(section), "DIR", p.dir)+"\nlog:")
+		result, err := Check(t.Context(), p.configPath())
+		if err != nil || !slices.EqualFunc(result.Warnings, want, strings.Contains) {
+			t.Errorf("%s: got %q, %v; want %q", section, result.Warnings, err, want)
 		}
 	}
 }
 
 func TestBackups_onTheDataVolumeWarnButWork(t *testing.T) {
-	p := onVolume(t)
-	if verdict, err := Check(t.Context(), p.config()); err != nil || !slices.Equal(verdict.Warnings, []string{backup.DataVolumeWarning}) {
-		t.Errorf("the check says %+v, %v", verdict, err)
+	p := newNodeWithSharedVolume(t)
+	if result, err := Check(t.Context(), p.configPath()); err != nil || !slices.Equal(result.Warnings, []string{backup.DataVolumeWarning}) {
+		t.Errorf("the check says %+v, %v", result, err)
 	}
 	n, log := p.serve()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-		taken, _ := filepath.Glob(filepath.Join(n.cfg.Backup.To, "*.backup"))
-		if len(taken) > 0 && strings.Contains(log.String(), "same volume") && slices.Contains(n.backups.warnings(), api.BackupOnDataVolume) {
+		files, _ := filepath.Glob(filepath.Join(n.cfg.Backup.To, "*.backup"))
+		if len(files) > 0 && strings.Contains(log.String(), "same volume") && slices.Contains(n.backups.warnings(), api.BackupOnDataVolume) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("backups %q, warnings %q, log:\n%s", taken, n.backups.warnings(), log)
+			t.Fatalf("backups %q, warnings %q, log:\n%s", files, n.backups.warnings(), log)
 		}
 	}
 }
@@ -76,29 +76,29 @@ func TestResidency_listsTheSourceOfRoleCredentials(t *testing.T) {
 	}
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
-	n, _ := newPlace(t).serve()
+	n, _ := newTestNode(t).serve()
 	for want, s3 := range map[string]config.S3{"": {}, server.Listener.Addr().String(): {Role: backup.Instance, RoleEndpoint: server.URL}} {
 		other := node{cluster: n.cluster, cfg: config.Config{Backup: config.Backup{S3: s3}}}
-		if rows := other.allowed(); !slices.ContainsFunc(rows, func(a api.Allowed) bool { return a.Kind == string(egress.ToCredentials) && a.To == want }) {
+		if rows := other.allowedDestinations(); !slices.ContainsFunc(rows, func(a api.Allowed) bool { return a.Kind == string(egress.ToCredentials) && a.To == want }) {
 			t.Errorf("no row for %q in %+v", want, rows)
 		}
 	}
 }
 
 // The path has a minus, because the unit must also start on a machine without that directory.
-func TestDeploy_unitCanWriteTheManualsBackups(t *testing.T) {
-	manual := string(read(t, "../../../docs/backup.md"))
+func TestDeploy_unitCanWriteDocumentedBackupPath(t *testing.T) {
+	manual := string(readFile(t, "../../../docs/backup.md"))
 	example := regexp.MustCompile(`(?m)^  to: (/\S+)`).FindStringSubmatch(manual)
-	paths := regexp.MustCompile(`(?m)^ReadWritePaths=(.*)`).FindStringSubmatch(string(read(t, "../../../deploy/domicile.service")))
+	paths := regexp.MustCompile(`(?m)^ReadWritePaths=(.*)`).FindStringSubmatch(string(readFile(t, "../../../deploy/domicile.service")))
 	if example == nil || paths == nil || !slices.Contains(strings.Fields(paths[1]), "-"+example[1]) {
 		t.Errorf("the manual has %q, the unit %q", example, paths)
 	}
 }
 
 // NFS compares numeric ids, so the manual must say how to fix the id as long as the package leaves it to each machine.
-func TestDeploy_manualFixesTheUserIDForNFS(t *testing.T) {
-	user := regexp.MustCompile(`(?m)^u (\w+) - `).FindSubmatch(read(t, "../../../deploy/package/domicile.sysusers"))
-	advice := regexp.MustCompile("(?m)^.*NFS.*`useradd .*--uid \\d+ .* (\\w+)`").FindSubmatch(read(t, "../../../docs/backup.md"))
+func TestDeploy_manualExplainsFixedUserIDForNFS(t *testing.T) {
+	user := regexp.MustCompile(`(?m)^u (\w+) - `).FindSubmatch(readFile(t, "../../../deploy/package/domicile.sysusers"))
+	advice := regexp.MustCompile("(?m)^.*NFS.*`useradd .*--uid \\d+ .* (\\w+)`").FindSubmatch(readFile(t, "../../../docs/backup.md"))
 	if user == nil || advice == nil || string(advice[1]) != string(user[1]) {
 		t.Errorf("the package has %q, the manual %q", user, advice)
 	}

@@ -10,13 +10,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// certificateWarning is how long before the public certificate expires the warnings begin.
-const certificateWarning = 14 * 24 * time.Hour
+// certificateWarningPeriod is how long before the public certificate expires the warnings begin.
+const certificateWarningPeriod = 14 * 24 * time.Hour
 
 // certificateProblem describes a problem with the public certificate, or returns "". It counts in days, so the text changes daily. A
 // node keeps running with an expired certificate: it still works behind a proxy that does not check it, and all nodes would stop at
 // once.
-func (l *live) certificateProblem(now time.Time) string {
+func (l *liveSettings) certificateProblem(now time.Time) string {
 	pair := l.certificate.Load()
 	if pair == nil {
 		return ""
@@ -27,20 +27,20 @@ func (l *live) certificateProblem(now time.Time) string {
 		return "the public certificate is not valid before " + pair.Leaf.NotBefore.UTC().Format(time.RFC3339)
 	case left <= 0:
 		return fmt.Sprintf("the public certificate expired %d days ago, at %s", int(-left.Hours()/24), pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
-	case left < min(certificateWarning, pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore)/4):
+	case left < min(certificateWarningPeriod, pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore)/4):
 		return fmt.Sprintf("the public certificate expires in %d days, at %s", int(left.Hours()/24), pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
 	}
 	return ""
 }
 
 // watchCertificate loads a renewed certificate, and logs each new problem, until ctx ends.
-func (l *live) watchCertificate(ctx context.Context, logger *slog.Logger) {
+func (l *liveSettings) watchCertificate(ctx context.Context, logger *slog.Logger) {
 	ticker := time.NewTicker(time.Minute)
 	defer ticker.Stop()
-	for said := ""; ; {
-		l.renewCertificate()
-		if problem := l.certificateProblem(time.Now()); problem != said {
-			if said = problem; problem != "" {
+	for lastProblem := ""; ; {
+		l.reloadCertificate()
+		if problem := l.certificateProblem(time.Now()); problem != lastProblem {
+			if lastProblem = problem; problem != "" {
 				logger.Warn(problem + ": replace the files")
 			}
 		}
@@ -53,7 +53,7 @@ func (l *live) watchCertificate(ctx context.Context, logger *slog.Logger) {
 }
 
 // certificateGauge has no value where the public listener speaks plain HTTP.
-type certificateGauge struct{ *live }
+type certificateGauge struct{ *liveSettings }
 
 var certificateExpiry = prometheus.NewDesc("domicile_public_certificate_expiry_timestamp_seconds",
 	"When the certificate of the public listener expires.", nil, nil)
@@ -65,14 +65,14 @@ func (certificateGauge) Describe(descriptions chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (g certificateGauge) Collect(metrics chan<- prometheus.Metric) {
-	g.renewCertificate()
+	g.reloadCertificate()
 	if pair := g.certificate.Load(); pair != nil {
 		metrics <- prometheus.MustNewConstMetric(certificateExpiry, prometheus.GaugeValue, float64(pair.Leaf.NotAfter.Unix()))
 	}
 }
 
-// certificateFault is certificateProblem as a probe.
-func (l *live) certificateFault() error {
+// checkCertificate is certificateProblem as a probe.
+func (l *liveSettings) checkCertificate() error {
 	if problem := l.certificateProblem(time.Now()); problem != "" {
 		return errors.New(problem)
 	}

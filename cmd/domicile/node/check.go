@@ -22,18 +22,18 @@ import (
 	"domicile/internal/seal"
 )
 
-// Verdict is what Check found out about a configuration that Serve would start with.
-type Verdict struct {
+// CheckResult is what Check found out about a configuration that Serve would start with.
+type CheckResult struct {
 	Identity seal.Identity
 	Warnings []string
 }
 
 // Check builds the node of a configuration file as Serve does, but only probes the disk and the network, and leaves nothing behind.
 // Ports and the data directory's lock that a running node holds are not errors, because a node is checked before it is restarted.
-func Check(ctx context.Context, file string) (Verdict, error) {
+func Check(ctx context.Context, file string) (CheckResult, error) {
 	cfg, err := config.Load(file)
 	if err != nil {
-		return Verdict{}, err
+		return CheckResult{}, err
 	}
 	if _, err := os.Lstat(cfg.Traces.File); errors.Is(err, fs.ErrNotExist) && cfg.Traces.File != "" {
 		defer os.Remove(cfg.Traces.File) // assemble makes it
@@ -42,25 +42,25 @@ func Check(ctx context.Context, file string) (Verdict, error) {
 	export.Logs = "" // the output is for the caller only
 	n, err := assemble(ctx, cfg, export)
 	if err != nil {
-		return Verdict{}, err
+		return CheckResult{}, err
 	}
 	defer func() { _ = n.close() }()
 	identity := n.keys.credentials.Identity()
-	faults := []error{storage.Inspect(cfg.DataDir, n.keys.keyring, identity), mayEnter(cfg)}
-	for _, shut := range shutNetworks(cfg) {
-		faults = append(faults, errors.New(shut))
+	errs := []error{storage.Inspect(cfg.DataDir, n.keys.keyring, identity), checkCanJoin(cfg)}
+	for _, problem := range checkAllowLists(cfg) {
+		errs = append(errs, errors.New(problem))
 	}
-	if err := mayWrite(cfg.DataDir); err != nil {
-		faults = append(faults, fmt.Errorf("data_dir: %w", err))
+	if err := checkWritable(cfg.DataDir); err != nil {
+		errs = append(errs, fmt.Errorf("data_dir: %w", err))
 	}
 	for _, listener := range []struct{ key, address string }{
 		{"listen", cfg.Listen}, {"ops_listen", cfg.OpsListen}, {"peer.listen", cfg.Peer.Listen},
 	} {
-		if err := mayListen(ctx, listener.address); err != nil {
-			faults = append(faults, fmt.Errorf("%s: this machine cannot listen on %s: %w", listener.key, listener.address, err))
+		if err := checkCanListen(ctx, listener.address); err != nil {
+			errs = append(errs, fmt.Errorf("%s: this machine cannot listen on %s: %w", listener.key, listener.address, err))
 		}
 	}
-	return Verdict{identity, slices.Concat(n.warnings(time.Now()), export.Warnings, n.serviceWarnings(ctx))}, errors.Join(faults...)
+	return CheckResult{identity, slices.Concat(n.warnings(time.Now()), export.Warnings, n.serviceWarnings(ctx))}, errors.Join(errs...)
 }
 
 // allowList is a key of the configuration that allows private networks.
@@ -69,36 +69,36 @@ type allowList struct {
 	networks []netip.Prefix
 }
 
-// shutNetworks reports the networks in allow_private that stay blocked anyway. A node still starts with such a list, as in earlier
+// checkAllowLists reports the networks in allow_private that stay blocked anyway. A node still starts with such a list, as in earlier
 // releases.
-func shutNetworks(cfg config.Config) []string {
-	return shutIn(cfg, allowList{"idp.allow_private", cfg.IdP.AllowPrivate}, allowList{"applications.allow_private", cfg.Applications.AllowPrivate},
+func checkAllowLists(cfg config.Config) []string {
+	return findBlockedNetworks(cfg, allowList{"idp.allow_private", cfg.IdP.AllowPrivate}, allowList{"applications.allow_private", cfg.Applications.AllowPrivate},
 		allowList{"phone.allow_private", cfg.Phone.AllowPrivate})
 }
 
-// shutServiceNetworks is shutNetworks for the lists that Check only warns about. Earlier releases passed them, and the check runs before
+// checkServiceAllowLists is checkAllowLists for the lists that Check only warns about. Earlier releases passed them, and the check runs before
 // every start.
-func shutServiceNetworks(cfg config.Config) []string {
-	return shutIn(cfg, allowList{"backup.s3.allow_private", cfg.Backup.S3.AllowPrivate}, allowList{"mail.oauth.allow_private", cfg.Mail.OAuth.AllowPrivate})
+func checkServiceAllowLists(cfg config.Config) []string {
+	return findBlockedNetworks(cfg, allowList{"backup.s3.allow_private", cfg.Backup.S3.AllowPrivate}, allowList{"mail.oauth.allow_private", cfg.Mail.OAuth.AllowPrivate})
 }
 
-func shutIn(cfg config.Config, lists ...allowList) (faults []string) {
+func findBlockedNetworks(cfg config.Config, lists ...allowList) (problems []string) {
 	if cfg.Dev {
 		return nil // calls loopback
 	}
 	for _, list := range lists {
 		for _, network := range list.networks {
-			if !egress.Opens(network) {
-				faults = append(faults, fmt.Sprintf("%s: %s opens nothing, because this node's own ports, link-local and other special-use addresses "+
+			if !egress.CanAllow(network) {
+				problems = append(problems, fmt.Sprintf("%s: %s opens nothing, because this node's own ports, link-local and other special-use addresses "+
 					"are never called: name the private address of the machine's network instead", list.key, network))
 			}
 		}
 	}
-	return faults
+	return problems
 }
 
-// mayListen checks that an address is local and the port allowed. It uses UDP, which does not conflict with a running node.
-func mayListen(ctx context.Context, address string) error {
+// checkCanListen checks that an address is local and the port allowed. It uses UDP, which does not conflict with a running node.
+func checkCanListen(ctx context.Context, address string) error {
 	socket, err := new(net.ListenConfig).ListenPacket(ctx, "udp", address)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return nil
@@ -109,35 +109,35 @@ func mayListen(ctx context.Context, address string) error {
 	return socket.Close()
 }
 
-// mayWrite creates a file in a directory and removes it. If the directory does not exist yet, it checks the parent.
-func mayWrite(directory string) error {
+// checkWritable creates a file in a directory and removes it. If the directory does not exist yet, it checks the parent.
+func checkWritable(directory string) error {
 	if _, err := os.Lstat(directory); errors.Is(err, fs.ErrNotExist) {
-		return mayWrite(filepath.Dir(directory))
+		return checkWritable(filepath.Dir(directory))
 	}
-	trial, err := os.CreateTemp(directory, ".check-*")
+	probe, err := os.CreateTemp(directory, ".check-*")
 	if err != nil {
 		return fmt.Errorf("user %d, who runs this, cannot write to %s: %w", os.Geteuid(), directory, errors.Unwrap(err))
 	}
-	return errors.Join(trial.Close(), os.Remove(trial.Name()))
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
 }
 
-// mayEnter refuses a node that would wait forever to become a member: it has no data, knows no other node, and does not bootstrap a
+// checkCanJoin refuses a node that would wait forever to become a member: it has no data, knows no other node, and does not bootstrap a
 // region alone.
-func mayEnter(cfg config.Config) error {
-	if peers := cfg.Peer; holdsData(cfg) || peers.BootstrapExpect == 1 || len(nodesOf(peers)) > 1 {
+func checkCanJoin(cfg config.Config) error {
+	if peers := cfg.Peer; hasData(cfg) || peers.BootstrapExpect == 1 || len(peerAddresses(peers)) > 1 {
 		return nil
 	}
 	return fmt.Errorf("this node has no data, and peer.seeds names no other node to found or join a region with: "+
 		"name some, or set peer.bootstrap_expect to 1, not %d, for a region of this node alone", cfg.Peer.BootstrapExpect)
 }
 
-func holdsData(cfg config.Config) bool {
+func hasData(cfg config.Config) bool {
 	_, err := os.Stat(filepath.Join(cfg.DataDir, "node.json"))
 	return err == nil
 }
 
-// nodesOf returns the addresses of all nodes that a configuration names, this one included.
-func nodesOf(peers config.Peer) []string {
+// peerAddresses returns the addresses of all nodes that a configuration names, this one included.
+func peerAddresses(peers config.Peer) []string {
 	all := append([]string{peers.Advertise}, peers.Seeds...)
 	slices.Sort(all)
 	return slices.Compact(all)
@@ -149,13 +149,13 @@ func (n *node) warnings(now time.Time) []string {
 	if problem := n.keys.live.certificateProblem(now); problem != "" {
 		found = append(found, problem)
 	}
-	if err := findAuthorityKey(n.cfg); err != nil {
+	if err := checkNoAuthorityKey(n.cfg); err != nil {
 		found = append(found, err.Error())
 	}
 	// It may still join: a region that has shrunk keeps its bootstrap_expect.
-	if named, wanted := len(nodesOf(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; named < wanted && !holdsData(n.cfg) {
+	if listed, wanted := len(peerAddresses(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; listed < wanted && !hasData(n.cfg) {
 		found = append(found, fmt.Sprintf("this node can join a region, but not begin a new one: peer.bootstrap_expect is %d, but "+
-			"peer.seeds and peer.advertise name %d nodes", wanted, named))
+			"peer.seeds and peer.advertise name %d nodes", wanted, listed))
 	}
 	region, _ := n.cfg.Directory()
 	if pair := n.keys.live.certificate.Load(); pair != nil {
@@ -181,14 +181,14 @@ func (n *node) serviceWarnings(ctx context.Context) []string {
 			}
 		})
 		checks.Go(func() {
-			if store.OnDataVolume(ctx) {
+			if store.IsOnDataVolume(ctx) {
 				volume = backup.DataVolumeWarning
 			}
 		})
 	}
 	checks.Go(func() { mail = mailOAuthWarning(ctx, n.cfg) })
 	checks.Wait()
-	return slices.DeleteFunc(append(shutServiceNetworks(n.cfg), location, volume, mail), func(s string) bool { return s == "" })
+	return slices.DeleteFunc(append(checkServiceAllowLists(n.cfg), location, volume, mail), func(s string) bool { return s == "" })
 }
 
 // mailOAuthWarning says why the node may not call mail.oauth.token_url, or returns "". It does not call it.
@@ -198,7 +198,7 @@ func mailOAuthWarning(ctx context.Context, cfg config.Config) string {
 	if err != nil || oauth.TokenURL == "" {
 		return ""
 	}
-	switch err := egress.New(toChosen(cfg, egress.ToMail, address, oauth.AllowPrivate)).Permits(ctx, oauth.TokenURL); {
+	switch err := egress.New(egressConfigForURL(cfg, egress.ToMail, address, oauth.AllowPrivate)).ValidateURL(ctx, oauth.TokenURL); {
 	case errors.Is(err, egress.ErrRefusedAddress):
 		return fmt.Sprintf("mail will fail: mail.oauth.token_url: %s: %v; a private network must be in mail.oauth.allow_private", address.Host, err)
 	case err != nil:

@@ -28,7 +28,7 @@ traces: {file: /missing/l}
 func writeConfig(t *testing.T, text string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "domicile.yaml")
-	write(t, file, []byte(text))
+	writeFile(t, file, []byte(text))
 	return file
 }
 

@@ -16,7 +16,7 @@ import (
 	"domicile/internal/telemetry"
 )
 
-func read(t *testing.T, name string) []byte {
+func readFile(t *testing.T, name string) []byte {
 	t.Helper()
 	raw, err := os.ReadFile(filepath.FromSlash(name))
 	if err != nil {
@@ -25,15 +25,15 @@ func read(t *testing.T, name string) []byte {
 	return raw
 }
 
-func write(t *testing.T, name string, content []byte) {
+func writeFile(t *testing.T, name string, content []byte) {
 	t.Helper()
 	if err := os.WriteFile(name, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// foundRegion writes the CA, the key ring and the certificate of node us-1 of a new region us into dir.
-func foundRegion(t *testing.T, dir string) {
+// writeRegionKeys writes the CA, the key ring and the certificate of node us-1 of a new region us into dir.
+func writeRegionKeys(t *testing.T, dir string) {
 	t.Helper()
 	ca, caKey, err := seal.NewAuthority("us", time.Now())
 	if err != nil {
@@ -46,22 +46,22 @@ func foundRegion(t *testing.T, dir string) {
 	for name, content := range map[string][]byte{
 		"ca.pem": ca, "us-1.pem": certificate, "us-1.key": []byte(key.Reveal()), "keyring.json": seal.GenerateKeyring().Encode(),
 	} {
-		write(t, filepath.Join(dir, name), content)
+		writeFile(t, filepath.Join(dir, name), content)
 	}
 }
 
-// measures returns what the binary exports, by name: the labels of each metric, histograms under their three names.
-func measures(t *testing.T) map[string][]string {
+// exportedMetrics returns what the binary exports, by name: the labels of each metric, histograms under their three names.
+func exportedMetrics(t *testing.T) map[string][]string {
 	t.Helper()
-	p := newPlace(t)
-	p.change("domicile.yaml", "drain_delay", "backup: {to: "+p.dir+"}\ndrain_delay")
+	p := newTestNode(t)
+	p.replaceInFile("domicile.yaml", "drain_delay", "backup: {to: "+p.dir+"}\ndrain_delay")
 	n, _ := p.serve()
 	telemetry.NewRaftSink(n.registry)
-	return describe(n.registry)
+	return metricLabels(n.registry)
 }
 
-// describe reads descriptions, which are there before the first event; they have no other way to tell name and labels.
-func describe(registry *prometheus.Registry) map[string][]string {
+// metricLabels reads descriptions, which are there before the first event; they have no other way to tell name and labels.
+func metricLabels(registry *prometheus.Registry) map[string][]string {
 	descriptions := make(chan *prometheus.Desc)
 	go func() { registry.Describe(descriptions); close(descriptions) }()
 	form := regexp.MustCompile(`fqName: "(\w+)".*constLabels: \{(.*)\}, variableLabels: \{([^}]*)`)
@@ -84,7 +84,7 @@ var (
 )
 
 // checkQuery checks that a query asks for metrics that there are, by labels that they or the scrape job give them.
-func checkQuery(t *testing.T, place, query string, known map[string][]string) {
+func checkQuery(t *testing.T, source, query string, known map[string][]string) {
 	t.Helper()
 	labels := []string{"region", "instance", "job", "le", "__name__", "cluster", "namespace", "domicile_cluster"}
 	for _, name := range metricName.FindAllString(query, -1) {
@@ -93,25 +93,25 @@ func checkQuery(t *testing.T, place, query string, known map[string][]string) {
 		}
 		own, ok := known[name]
 		if !ok {
-			t.Errorf("%s: there is no metric %s", place, name)
+			t.Errorf("%s: there is no metric %s", source, name)
 		}
 		labels = append(labels, own...)
 	}
 	for _, use := range labelUse.FindAllStringSubmatch(query, -1) {
 		for _, label := range strings.Split(use[1]+use[2], ", ") {
 			if !slices.Contains(labels, label) {
-				t.Errorf("%s: there is no label %q in %s", place, label, query)
+				t.Errorf("%s: there is no label %q in %s", source, label, query)
 			}
 		}
 	}
 	if query == "" || strings.Count(query, "(") != strings.Count(query, ")") {
-		t.Errorf("%s: the query %q cannot be meant", place, query)
+		t.Errorf("%s: the query %q cannot be meant", source, query)
 	}
 }
 
 // The rules and the dashboard ask for what there is, and each alert is tested, and explained in docs/monitoring.md, which has no others.
 func TestDeploy_prometheusAndGrafana(t *testing.T) {
-	known := measures(t)
+	known := exportedMetrics(t)
 	if known["domicile_raft_fsm_saturation_ratio_bucket"] == nil || known["domicile_storage_stalls_total"] == nil {
 		t.Fatalf("the registry of this test is not the product's: %d names", len(known))
 	}
@@ -126,8 +126,8 @@ func TestDeploy_prometheusAndGrafana(t *testing.T) {
 			t.Errorf("%s has severity %q and the summary %q", rule.Alert, severity, rule.Annotations["summary"])
 		}
 	}
-	checkExplained(t, alerts)
-	checkTested(t, alerts)
+	checkAlertsDocumented(t, alerts)
+	checkAlertsTested(t, alerts)
 
 	ids := make(map[int]bool)
 	for _, panel := range readPanels(t) {
@@ -141,19 +141,19 @@ func TestDeploy_prometheusAndGrafana(t *testing.T) {
 	}
 	// The Prometheus Operator renames a label that it sets itself. The chart and the dashboard undo that only for endpoint.
 	for name, labels := range known {
-		for _, taken := range []string{"cluster", "domicile_cluster", "namespace", "service", "pod", "container", "job", "instance", "region"} {
-			if slices.Contains(labels, taken) {
-				t.Errorf("%s has the label %s, which scrape jobs set", name, taken)
+		for _, reserved := range []string{"cluster", "domicile_cluster", "namespace", "service", "pod", "container", "job", "instance", "region"} {
+			if slices.Contains(labels, reserved) {
+				t.Errorf("%s has the label %s, which scrape jobs set", name, reserved)
 			}
 		}
 	}
 }
 
-// checkExplained compares the alerts with the table of docs/monitoring.md, whose rows have a meaning and what to do.
-func checkExplained(t *testing.T, alerts []string) {
+// checkAlertsDocumented compares the alerts with the table of docs/monitoring.md, whose rows have a meaning and what to do.
+func checkAlertsDocumented(t *testing.T, alerts []string) {
 	t.Helper()
 	var explained []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `(Domicile\\w+)` \\|(.*)\\|$").FindAllStringSubmatch(string(read(t, "../../../docs/monitoring.md")), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `(Domicile\\w+)` \\|(.*)\\|$").FindAllStringSubmatch(string(readFile(t, "../../../docs/monitoring.md")), -1) {
 		explained = append(explained, row[1])
 		if meaning, action, _ := strings.Cut(row[2], "|"); strings.TrimSpace(meaning) == "" || strings.TrimSpace(action) == "" {
 			t.Errorf("docs/monitoring.md does not say what %s means and what to do", row[1])
@@ -166,8 +166,8 @@ func checkExplained(t *testing.T, alerts []string) {
 	}
 }
 
-// checkTested checks that each alert fires in a case for promtool, and that no case names another: a misspelt one is always quiet.
-func checkTested(t *testing.T, alerts []string) {
+// checkAlertsTested checks that each alert fires in a case for promtool, and that no case names another: a misspelt one is always quiet.
+func checkAlertsTested(t *testing.T, alerts []string) {
 	t.Helper()
 	var file struct {
 		Tests []struct {
@@ -178,8 +178,8 @@ func checkTested(t *testing.T, alerts []string) {
 		} `yaml:"tests"`
 	}
 	fired := make(map[string]int)
-	for _, name := range ruleTests(t) {
-		if err := yaml.Unmarshal(read(t, name), &file); err != nil {
+	for _, name := range ruleTestFiles(t) {
+		if err := yaml.Unmarshal(readFile(t, name), &file); err != nil {
 			t.Fatal(err)
 		}
 		for _, test := range file.Tests {

@@ -37,7 +37,7 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 	if err != nil {
 		return nil, nil, err
 	}
-	sender, err := newSender(cfg, k, node)
+	sender, err := newEmailSender(cfg, k, node)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -47,20 +47,20 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 			Kind: egress.ToProvider, AllowPrivate: cfg.IdP.AllowPrivate, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev, UserAgent: agent,
 			Ports: func() []uint16 { return providerPorts(node) },
 		}),
-		Applications: unlessQuiet(node, egress.New(toApplications(cfg, agent)).HTTP()), DNS: resolver,
+		Applications: blockClientWhileQuiet(node, egress.New(applicationEgressConfig(cfg, agent)).HTTP()), DNS: resolver,
 		OperatorToken: k.live.operatorHash, TrustedProxies: cfg.TrustedProxies, ClientHeader: cfg.ClientHeader, Ready: node.Ready, Dev: cfg.Dev,
-		Language: languageOf(cfg), Backups: backups, Brand: k.live.brand.Load, Now: time.Now, Logger: o.logger, Registry: o.registry, Tracing: o.tracing,
+		Language: defaultEmailLanguage(cfg), Backups: backups, Brand: k.live.brand.Load, Now: time.Now, Logger: o.logger, Registry: o.registry, Tracing: o.tracing,
 		TrustForwardedTraces: cfg.Traces.TrustForwarded,
 	}
 	if sender != nil {
-		parts.Mail = mailUnlessQuiet(node, sender.Send)
+		parts.Mail = blockEmailWhileQuiet(node, sender.Send)
 	}
-	telephones, err := newPhoneSender(cfg, k, agent)
+	phoneSender, err := newPhoneSender(cfg, k, agent)
 	if err != nil {
 		return nil, nil, err
 	}
-	if telephones != nil {
-		parts.Phone = quietPhone{node, telephones}
+	if phoneSender != nil {
+		parts.Phone = quietPhone{node, phoneSender}
 	}
 	all, err := services.New(parts)
 	if err != nil {
@@ -70,12 +70,12 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 	return all, handler, err
 }
 
-// toApplications is the HTTP client for the operator's applications. No request waits for a logout call, so only the job's timeout
+// applicationEgressConfig is the HTTP client for the operator's applications. No request waits for a logout call, so only the job's timeout
 // applies.
-func toApplications(cfg config.Config, agent string) egress.Config {
+func applicationEgressConfig(cfg config.Config, agent string) egress.Config {
 	return egress.Config{
 		AllowPrivate: cfg.Applications.AllowPrivate, AllowPorts: cfg.Applications.AllowPorts, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev,
-		Kind: egress.ToApplication, HeaderTimeout: jobs.LogoutPatience, TotalTimeout: jobs.LogoutPatience, UserAgent: agent,
+		Kind: egress.ToApplication, HeaderTimeout: jobs.LogoutTimeout, TotalTimeout: jobs.LogoutTimeout, UserAgent: agent,
 	}
 }
 
@@ -86,16 +86,16 @@ func newPhoneSender(cfg config.Config, k keys, agent string) (phone.Sender, erro
 	if err != nil || cfg.Phone.Webhook == "" {
 		return nil, err
 	}
-	way := toChosen(cfg, egress.ToPhone, address, cfg.Phone.AllowPrivate)
-	way.TotalTimeout, way.UserAgent = 4*time.Second, agent
-	return phone.NewWebhook(cfg.Phone.Webhook, k.phoneSecret, egress.New(way), time.Now)
+	clientConfig := egressConfigForURL(cfg, egress.ToPhone, address, cfg.Phone.AllowPrivate)
+	clientConfig.TotalTimeout, clientConfig.UserAgent = 4*time.Second, agent
+	return phone.NewWebhook(cfg.Phone.Webhook, k.phoneSecret, egress.New(clientConfig), time.Now)
 }
 
-// toChosen is the HTTP client for one configured address, including its port.
-func toChosen(cfg config.Config, kind egress.Kind, address *url.URL, private []netip.Prefix) egress.Config {
-	way := egress.Config{Kind: kind, AllowPrivate: private, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev}
+// egressConfigForURL is the HTTP client for one configured address, including its port.
+func egressConfigForURL(cfg config.Config, kind egress.Kind, address *url.URL, private []netip.Prefix) egress.Config {
+	clientConfig := egress.Config{Kind: kind, AllowPrivate: private, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev}
 	if port, err := strconv.ParseUint(address.Port(), 10, 16); err == nil {
-		way.AllowPorts = []uint16{uint16(port)}
+		clientConfig.AllowPorts = []uint16{uint16(port)}
 	}
-	return way
+	return clientConfig
 }

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/textfile"
 )
 
-// keyringPatience leaves the clients of key services time for their own retries; they wait a minute for each try.
-const keyringPatience = 4 * time.Minute
+// keyringCommandTimeout leaves the clients of key services time for their own retries; they wait a minute for each try.
+const keyringCommandTimeout = 4 * time.Minute
 
 // loadKeyring reads the key ring from its file, or from what its command prints.
 func loadKeyring(ctx context.Context, cfg config.Config) (*seal.Keyring, error) {
@@ -22,7 +22,7 @@ func loadKeyring(ctx context.Context, cfg config.Config) (*seal.Keyring, error) 
 		return seal.LoadKeyring(cfg.KeyringFile)
 	}
 	var ring *seal.Keyring
-	text, err := outputOf(ctx, cfg.KeyringCommand)
+	text, err := runKeyringCommand(ctx, cfg.KeyringCommand)
 	if err == nil {
 		ring, err = seal.ParseKeyring(text)
 	}
@@ -32,8 +32,8 @@ func loadKeyring(ctx context.Context, cfg config.Config) (*seal.Keyring, error) 
 	return ring, nil
 }
 
-func outputOf(ctx context.Context, command []string) ([]byte, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, keyringPatience, fmt.Errorf("no answer within %s", keyringPatience))
+func runKeyringCommand(ctx context.Context, command []string) ([]byte, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, keyringCommandTimeout, fmt.Errorf("no answer within %s", keyringCommandTimeout))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Stderr = os.Stderr // its own error message is the most useful
@@ -45,7 +45,7 @@ func outputOf(ctx context.Context, command []string) ([]byte, error) {
 		return nil, err
 	}
 	defer context.AfterFunc(ctx, func() { _ = out.Close() })() // a child of the command may hold it open
-	text, err := textfile.From(out, "its output")
+	text, err := textfile.ReadFrom(out, "its output")
 	_ = out.Close()
 	return text, cmp.Or(context.Cause(ctx), err, cmd.Wait())
 }

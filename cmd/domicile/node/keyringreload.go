@@ -22,7 +22,7 @@ const (
 // keyringReloads connects watchKeyring with the rest of the node.
 type keyringReloads struct {
 	requests chan struct{} // of capacity 1
-	refusal  atomic.Value  // string: why the last reload failed, or ""
+	lastErr  atomic.Value  // string: why the last reload failed, or ""
 }
 
 func newKeyringReloads() *keyringReloads { return &keyringReloads{requests: make(chan struct{}, 1)} }
@@ -35,20 +35,20 @@ func (r *keyringReloads) request() {
 	}
 }
 
-// lastRefusal returns why the node does not use the key ring that its file or command has now, or "".
-func (r *keyringReloads) lastRefusal() string {
-	refusal, _ := r.refusal.Load().(string)
-	return refusal
+// lastError returns why the node does not use the key ring that its file or command has now, or "".
+func (r *keyringReloads) lastError() string {
+	msg, _ := r.lastErr.Load().(string)
+	return msg
 }
 
 // watchKeyring reloads the key ring until ctx ends. A file is read periodically. A command may cost money or need a
 // fresh credential, so it runs only on request, and again while the region is not ready for its key ring.
 func (n *node) watchKeyring(ctx context.Context) {
 	reloads, fromFile := n.keys.reloads, len(n.cfg.KeyringCommand) == 0
-	interval, waiting := keyringInterval, false
+	interval, retrying := keyringInterval, false
 	for {
 		var due <-chan time.Time
-		if fromFile || waiting {
+		if fromFile || retrying {
 			due = time.After(interval)
 		}
 		requested := false
@@ -67,7 +67,7 @@ func (n *node) watchKeyring(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		if waiting = changed && err != nil; waiting {
+		if retrying = changed && err != nil; retrying {
 			interval = min(2*interval, maxKeyringInterval)
 		} else {
 			interval = keyringInterval
@@ -79,15 +79,15 @@ func (n *node) watchKeyring(ctx context.Context) {
 // reportKeyring records the result of a reload. It logs a refusal once, and again on each request.
 func (n *node) reportKeyring(err error, loaded, requested bool) {
 	reloads, ring := n.keys.reloads, n.keys.keyring
-	previous := reloads.lastRefusal()
+	previous := reloads.lastError()
 	if err != nil {
-		reloads.refusal.Store(err.Error())
+		reloads.lastErr.Store(err.Error())
 		if requested || err.Error() != previous {
 			n.logger.Error("refused the key ring; the previous one stays in use", "error", err)
 		}
 		return
 	}
-	reloads.refusal.Store("")
+	reloads.lastErr.Store("")
 	if loaded || previous != "" {
 		n.logger.Info("loaded the key ring", "active", ring.ActiveID(), "keys", ring.IDs())
 	}
@@ -96,12 +96,12 @@ func (n *node) reportKeyring(err error, loaded, requested bool) {
 // replaceKeyring switches the node to another key ring, unless that could lock it or its peers out of data. Additional
 // keys never do.
 func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
-	ring, kept := n.keys.keyring, next.IDs()
-	dropped := slices.DeleteFunc(ring.IDs(), func(id string) bool { return slices.Contains(kept, id) })
+	ring, nextIDs := n.keys.keyring, next.IDs()
+	dropped := slices.DeleteFunc(ring.IDs(), func(id string) bool { return slices.Contains(nextIDs, id) })
 	activates := next.ActiveID() != ring.ActiveID()
 	if activates || len(dropped) > 0 {
 		// This is the report behind pki rotate-keyring --status, so the node and the command never disagree.
-		operator := api.At{Caller: api.Caller{Authority: api.Operator}}
+		operator := api.Call{Caller: api.Caller{Authority: api.Operator}}
 		region, err := api.Run(ctx, n.services.Console, api.Do.GetResidency, operator, api.None{})
 		if err != nil {
 			return fmt.Errorf("cannot check which keys the region needs: %w", err)
@@ -150,14 +150,14 @@ func checkDropped(usage api.Keyring, dropped []string) error {
 // checkActivation returns an error if another node might not open what this one seals with a key. If a node already seals
 // with it, a refusal would protect nobody, and could keep this node from opening that node's data.
 func checkActivation(nodes []api.NodeReport, self, key string) error {
-	var lacking, silent []string
+	var lacking, unreachable []string
 	for _, node := range nodes {
 		switch {
 		case node.Node == self:
 		case node.ActiveKey == key:
 			return nil
 		case node.Problem != "":
-			silent = append(silent, node.Node)
+			unreachable = append(unreachable, node.Node)
 		case !slices.Contains(node.Keys, key):
 			lacking = append(lacking, node.Node)
 		}
@@ -166,9 +166,9 @@ func checkActivation(nodes []api.NodeReport, self, key string) error {
 		return fmt.Errorf("its active key %s is not yet on %s: first give every node a key ring that has this key, with the old one still active",
 			key, strings.Join(lacking, ", "))
 	}
-	if len(silent) > 0 {
+	if len(unreachable) > 0 {
 		return fmt.Errorf("it is unknown whether its active key %s is on %s: start or upgrade each node that does not respond, or remove it from the region",
-			key, strings.Join(silent, ", "))
+			key, strings.Join(unreachable, ", "))
 	}
 	return nil
 }

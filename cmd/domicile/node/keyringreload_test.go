@@ -13,20 +13,20 @@ import (
 	"domicile/internal/seal"
 )
 
-// serveReloading is serve with the goroutine that reloads. The function that it returns sends SIGHUP.
-func (p *place) serveReloading() (*node, *lines, func()) {
+// serveWithReload is serve with the goroutine that reloads. The function that it returns sends SIGHUP.
+func (p *testNode) serveWithReload() (*node, *logBuffer, func()) {
 	n, log := p.serve()
 	signals, done := make(chan os.Signal), make(chan struct{})
 	ctx, cancel := context.WithCancel(p.t.Context())
 	go func() {
 		defer close(done)
-		n.reloadOn(ctx, signals, p.config())
+		n.reloadOnSignal(ctx, signals, p.configPath())
 	}()
 	p.t.Cleanup(func() { cancel(); <-done })
 	return n, log, func() { signals <- syscall.SIGHUP }
 }
 
-func waitForLog(t *testing.T, log *lines, text string) {
+func waitForLog(t *testing.T, log *logBuffer, text string) {
 	t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); !strings.Contains(log.String(), text); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
@@ -35,16 +35,16 @@ func waitForLog(t *testing.T, log *lines, text string) {
 	}
 }
 
-func TestKeyringReload_refusesARingThatWouldLockTheNodeOut(t *testing.T) {
-	p := newPlace(t)
-	n, log, hangUp := p.serveReloading()
+func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
+	p := newTestNode(t)
+	n, log, hangUp := p.serveWithReload()
 	original := n.keys.keyring.Clone()
 	rotated := original.Rotate()
 	for want, content := range map[string][]byte{
 		"parse key ring":                      rotated.Encode()[:60],
 		"it lacks key " + original.ActiveID(): seal.GenerateKeyring().Encode(),
 	} {
-		write(t, p.path("keyring.json"), content)
+		writeFile(t, p.path("keyring.json"), content)
 		hangUp()
 		waitForLog(t, log, want)
 		if !n.keys.keyring.Equal(original) {
@@ -53,28 +53,28 @@ func TestKeyringReload_refusesARingThatWouldLockTheNodeOut(t *testing.T) {
 	}
 
 	// No signal is needed. A node without peers may add and activate a key at once.
-	write(t, p.path("keyring.json"), original.Encode())
+	writeFile(t, p.path("keyring.json"), original.Encode())
 	hangUp()
 	waitForLog(t, log, "loaded the key ring")
-	write(t, p.path("keyring.json"), rotated.Encode())
+	writeFile(t, p.path("keyring.json"), rotated.Encode())
 	waitForLog(t, log, `"active":"`+rotated.ActiveID())
-	if got := lastReport(t, log); len(got.Restart) > 0 || n.keys.reloads.lastRefusal() != "" {
-		t.Errorf("reported %+v and the refusal %q", got, n.keys.reloads.lastRefusal())
+	if got := lastReloadLogEntry(t, log); len(got.Restart) > 0 || n.keys.reloads.lastError() != "" {
+		t.Errorf("reported %+v and the refusal %q", got, n.keys.reloads.lastError())
 	}
-	if key := seal.Sealed(read(t, p.path("data/destinations"))).KeyID(); key != rotated.ActiveID() {
+	if key := seal.Sealed(readFile(t, p.path("data/destinations"))).KeyID(); key != rotated.ActiveID() {
 		t.Errorf("the count of destinations is sealed with %s, want %s", key, rotated.ActiveID())
 	}
 }
 
-func TestKeyringReload_hangingCommandHoldsUpNothingElse(t *testing.T) {
-	p := newPlace(t)
+func TestKeyringReload_hangingCommandDoesNotBlockOtherReloads(t *testing.T) {
+	p := newTestNode(t)
 	script := fmt.Sprintf("test -e %s && exec sleep 600; cat %s", p.path("hang"), p.path("keyring.json"))
-	p.change("domicile.yaml", "keyring_file: "+p.path("keyring.json"), fmt.Sprintf("keyring_command: [sh, -c, %q]", script))
-	_, log, hangUp := p.serveReloading()
-	write(t, p.path("hang"), nil)
+	p.replaceInFile("domicile.yaml", "keyring_file: "+p.path("keyring.json"), fmt.Sprintf("keyring_command: [sh, -c, %q]", script))
+	_, log, hangUp := p.serveWithReload()
+	writeFile(t, p.path("hang"), nil)
 	hangUp()
 	hangUp()
-	write(t, p.path("operator-token"), []byte("another-operator-token"))
+	writeFile(t, p.path("operator-token"), []byte("another-operator-token"))
 	hangUp()
 	waitForLog(t, log, `"changed":["operator_token_file"]`)
 }
@@ -100,7 +100,7 @@ func TestCheckActivation(t *testing.T) {
 	}
 }
 
-func TestCheckDropped_namesWhatNeedsTheKey(t *testing.T) {
+func TestCheckDropped_reportsWhyKeyIsNeeded(t *testing.T) {
 	for want, usage := range map[string]api.Keyring{
 		"<nil>":                 {Keys: []api.SealingKey{{ID: "old", Unused: true}, {ID: "new", Secrets: 1}}},
 		"active on us-2":        {Keys: []api.SealingKey{{ID: "old", Active: []string{"us-2"}}}},
@@ -114,13 +114,13 @@ func TestCheckDropped_namesWhatNeedsTheKey(t *testing.T) {
 	}
 }
 
-func TestAuthorityKey_besideTheCredentialsIsLogged(t *testing.T) {
-	p := newPlace(t)
-	n, log, hangUp := p.serveReloading()
-	if err := findAuthorityKey(n.cfg); err != nil {
+func TestAuthorityKey_isLoggedIfNextToCredentials(t *testing.T) {
+	p := newTestNode(t)
+	n, log, hangUp := p.serveWithReload()
+	if err := checkNoAuthorityKey(n.cfg); err != nil {
 		t.Errorf("without the key: %v", err)
 	}
-	write(t, p.path("ca.key"), nil)
+	writeFile(t, p.path("ca.key"), nil)
 	hangUp()
 	waitForLog(t, log, "the CA's private key is on this node, at "+p.path("ca.key"))
 }

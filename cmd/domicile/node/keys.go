@@ -24,22 +24,22 @@ type keys struct {
 	mailClientSecret seal.Secret // for tokens of the mail server, zero for none
 	phoneSecret      seal.Secret // of the telephone webhook, zero for none
 	backupSecret     seal.Secret // of the backups' bucket, zero for none
-	live             *live
+	live             *liveSettings
 }
 
-// live holds the settings that a running node reloads from its files.
-type live struct {
-	operator    atomic.Pointer[[32]byte] // SHA-256 of the operator's token; zero refuses everybody
-	certificate atomic.Pointer[tls.Certificate]
-	pair        atomic.Pointer[pairFiles]
-	brand       atomic.Pointer[ui.Brand]
+// liveSettings holds the settings that a running node reloads from its files.
+type liveSettings struct {
+	operator         atomic.Pointer[[32]byte] // SHA-256 of the operator's token; zero refuses everybody
+	certificate      atomic.Pointer[tls.Certificate]
+	certificateFiles atomic.Pointer[keyPairFiles]
+	brand            atomic.Pointer[ui.Brand]
 }
 
-// pairFiles are the files of the public listener's certificate.
-type pairFiles struct{ certificate, key string }
+// keyPairFiles are the files of the public listener's certificate.
+type keyPairFiles struct{ certificate, key string }
 
 func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
-	k := keys{live: new(live), reloads: newKeyringReloads()}
+	k := keys{live: new(liveSettings), reloads: newKeyringReloads()}
 	var err error
 	if k.credentials, err = seal.PeerTLS(cfg.Peer.CertificateFile, cfg.Peer.KeyFile, cfg.Peer.CAFile); err != nil {
 		return k, err
@@ -52,7 +52,7 @@ func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
 	}
 	for _, secret := range []struct {
 		file string
-		is   *seal.Secret
+		dst  *seal.Secret
 	}{
 		{cfg.Mail.PasswordFile, &k.mailPassword}, {cfg.Mail.OAuth.ClientSecretFile, &k.mailClientSecret},
 		{cfg.Backup.S3.SecretKeyFile, &k.backupSecret},
@@ -60,7 +60,7 @@ func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
 		if secret.file == "" {
 			continue
 		}
-		if *secret.is, err = seal.ReadSecretFile(secret.file); err != nil {
+		if *secret.dst, err = seal.ReadSecretFile(secret.file); err != nil {
 			return k, err
 		}
 	}
@@ -69,13 +69,13 @@ func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
 			return k, err
 		}
 	}
-	return k, errors.Join(k.live.loadOperator(cfg), k.live.loadCertificate(cfg), k.live.loadBrand(cfg))
+	return k, errors.Join(k.live.loadOperatorToken(cfg), k.live.loadCertificate(cfg), k.live.loadBrand(cfg))
 }
 
 // minOperatorToken rejects values that cannot be a token. It is low because existing regions have short tokens.
 const minOperatorToken = 4
 
-func (l *live) loadOperator(cfg config.Config) error {
+func (l *liveSettings) loadOperatorToken(cfg config.Config) error {
 	var hash [32]byte
 	if cfg.OperatorTokenFile != "" {
 		token, err := seal.ReadTokenFile(cfg.OperatorTokenFile)
@@ -92,22 +92,22 @@ func (l *live) loadOperator(cfg config.Config) error {
 }
 
 // loadCertificate reads the pair of the public listener; there is none where it speaks plain HTTP.
-func (l *live) loadCertificate(cfg config.Config) error {
+func (l *liveSettings) loadCertificate(cfg config.Config) error {
 	if cfg.TLSCertificateFile == "" {
 		l.certificate.Store(nil)
 		return nil
 	}
-	files := pairFiles{cfg.TLSCertificateFile, cfg.TLSKeyFile}
+	files := keyPairFiles{cfg.TLSCertificateFile, cfg.TLSKeyFile}
 	pair, err := files.load()
 	if err != nil {
 		return err
 	}
-	l.pair.Store(&files)
+	l.certificateFiles.Store(&files)
 	l.certificate.Store(pair)
 	return nil
 }
 
-func (f pairFiles) load() (*tls.Certificate, error) {
+func (f keyPairFiles) load() (*tls.Certificate, error) {
 	certificate, err := textfile.Read(f.certificate)
 	if err != nil {
 		return nil, fmt.Errorf("load the public certificate: %w", err)
@@ -123,10 +123,10 @@ func (f pairFiles) load() (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// renewCertificate loads a public certificate whose files were replaced. While only one of the two files is new, the current
+// reloadCertificate loads a public certificate whose files were replaced. While only one of the two files is new, the current
 // certificate stays.
-func (l *live) renewCertificate() {
-	files := l.pair.Load()
+func (l *liveSettings) reloadCertificate() {
+	files := l.certificateFiles.Load()
 	if files == nil || l.certificate.Load() == nil {
 		return
 	}
@@ -136,7 +136,7 @@ func (l *live) renewCertificate() {
 }
 
 // loadBrand reads the logo, and applies it with the other brand settings.
-func (l *live) loadBrand(cfg config.Config) error {
+func (l *liveSettings) loadBrand(cfg config.Config) error {
 	choices := cfg.Brand.Choices()
 	if cfg.Brand.Logo != "" {
 		file, err := os.Open(cfg.Brand.Logo)
@@ -158,10 +158,10 @@ func (l *live) loadBrand(cfg config.Config) error {
 	return nil
 }
 
-func (l *live) operatorHash() [32]byte { return *l.operator.Load() }
+func (l *liveSettings) operatorHash() [32]byte { return *l.operator.Load() }
 
-// tls returns the configuration of the public listener, nil for plain HTTP.
-func (l *live) tls() *tls.Config {
+// tlsConfig returns the configuration of the public listener, nil for plain HTTP.
+func (l *liveSettings) tlsConfig() *tls.Config {
 	if l.certificate.Load() == nil {
 		return nil
 	}

@@ -36,54 +36,54 @@ func OpenBackups(ctx context.Context, cfg config.Config) (*backup.Store, *seal.K
 			return nil, nil, err
 		}
 	}
-	store, err := newStore(cfg, credentials.Identity(), keyring, secret)
+	store, err := newBackupStore(cfg, credentials.Identity(), keyring, secret)
 	return store, keyring, err
 }
 
-func newStore(cfg config.Config, identity seal.Identity, keyring *seal.Keyring, secret seal.Secret) (*backup.Store, error) {
-	place, err := backupPlace(cfg, secret)
+func newBackupStore(cfg config.Config, identity seal.Identity, keyring *seal.Keyring, secret seal.Secret) (*backup.Store, error) {
+	location, err := newBackupLocation(cfg, secret)
 	if err != nil {
 		return nil, fmt.Errorf("backup: %w", err)
 	}
 	return &backup.Store{
-		Place: place, Identity: identity, KeysOf: storage.BackupKeys,
+		Location: location, Identity: identity, ReadKeyIDs: storage.BackupKeys,
 		Open: func(r io.Reader) (io.Reader, error) { return storage.ReadBackup(r, keyring, identity) },
-		LabelOf: func(r io.Reader) (backup.Label, error) {
+		ReadHeader: func(r io.Reader) (backup.Header, error) {
 			label, err := storage.ReadBackupLabel(r)
-			return backup.Label(label), err
+			return backup.Header(label), err
 		},
 	}, nil
 }
 
-func backupPlace(cfg config.Config, secret seal.Secret) (backup.Place, error) {
+func newBackupLocation(cfg config.Config, secret seal.Secret) (backup.Location, error) {
 	name, prefix, ok := cfg.Backup.Bucket()
 	if !ok {
-		return backup.Directory{Path: cfg.Backup.To, AnyDisk: cfg.Dev, DataDir: cfg.DataDir}, nil
+		return backup.Directory{Path: cfg.Backup.To, AllowLocalDisk: cfg.Dev, DataDir: cfg.DataDir}, nil
 	}
 	s3 := cfg.Backup.S3
 	address, err := url.Parse(s3.Endpoint)
 	if err != nil {
 		return nil, err
 	}
-	client := toChosen(cfg, egress.ToBackup, address, s3.AllowPrivate)
+	client := egressConfigForURL(cfg, egress.ToBackup, address, s3.AllowPrivate)
 	client.HeaderTimeout, client.TotalTimeout, client.MaxBody = time.Minute, time.Hour, math.MaxInt64-1 // A backup is one response.
 	return backup.NewBucket(backup.BucketConfig{
-		Endpoint: s3.Endpoint, Name: name, Prefix: prefix, Location: s3.Location, AccessKey: s3.AccessKey, SecretKey: secret.Reveal(),
-		Role: roleOf(s3), Transport: egress.New(client).HTTP().Transport,
+		Endpoint: s3.Endpoint, Name: name, Prefix: prefix, Region: s3.Location, AccessKey: s3.AccessKey, SecretKey: secret.Reveal(),
+		Role: bucketRole(s3), Transport: egress.New(client).HTTP().Transport,
 	})
 }
 
-// roleOf returns the bucket's role, or nil if it has static keys.
-func roleOf(s3 config.S3) *backup.Role {
+// bucketRole returns the bucket's role, or nil if it has static keys.
+func bucketRole(s3 config.S3) *backup.Role {
 	if s3.Role == "" {
 		return nil
 	}
-	return &backup.Role{Source: s3.Role, Endpoint: s3.RoleEndpoint, Location: s3.Location}
+	return &backup.Role{Source: s3.Role, Endpoint: s3.RoleEndpoint, Region: s3.Location}
 }
 
 // roleHost returns the host that provides the role's credentials, or "" if none is called.
 func roleHost(s3 config.S3) string {
-	if role := roleOf(s3); role != nil {
+	if role := bucketRole(s3); role != nil {
 		if u, err := role.URL(); err == nil {
 			return u.Host
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// memoryGauge says how much memory this process may use.
-func memoryGauge() prometheus.Collector {
+// newMemoryGauge says how much memory this process may use.
+func newMemoryGauge() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "domicile_memory_limit_bytes",
 		Help: "Memory that this process may use: the limit of its cgroup, or the machine's; 0: not known.",
@@ -38,8 +38,8 @@ func memoryLimit(read func(string) ([]byte, error)) float64 {
 	}
 	for {
 		text, err := read("/sys/fs/cgroup" + group + "/memory.max")
-		if bound, parseErr := strconv.ParseFloat(string(bytes.TrimSpace(text)), 64); err == nil && parseErr == nil { // else "max"
-			limit = min(limit, bound)
+		if groupLimit, parseErr := strconv.ParseFloat(string(bytes.TrimSpace(text)), 64); err == nil && parseErr == nil { // else "max"
+			limit = min(limit, groupLimit)
 		}
 		if group == "" {
 			break

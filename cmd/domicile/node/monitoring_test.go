@@ -28,7 +28,7 @@ func readRules(t *testing.T) (rules []rule) {
 			Rules []rule
 		}
 	}
-	decoder := yaml.NewDecoder(bytes.NewReader(read(t, "../../../deploy/prometheus/rules.yaml")))
+	decoder := yaml.NewDecoder(bytes.NewReader(readFile(t, "../../../deploy/prometheus/rules.yaml")))
 	decoder.KnownFields(true)
 	if err := decoder.Decode(&file); err != nil {
 		t.Fatal(err)
@@ -49,14 +49,14 @@ type panel struct {
 func readPanels(t *testing.T) []panel {
 	t.Helper()
 	var dashboard struct{ Panels []panel }
-	if err := json.Unmarshal(read(t, "../../../deploy/grafana/domicile.json"), &dashboard); err != nil {
+	if err := json.Unmarshal(readFile(t, "../../../deploy/grafana/domicile.json"), &dashboard); err != nil {
 		t.Fatal(err)
 	}
 	return dashboard.Panels
 }
 
-// ruleTests returns the files of test cases for promtool.
-func ruleTests(t *testing.T) []string {
+// ruleTestFiles returns the files of test cases for promtool.
+func ruleTestFiles(t *testing.T) []string {
 	t.Helper()
 	files, err := filepath.Glob("../../../deploy/prometheus/*_test.yaml")
 	if err != nil || len(files) == 0 {
@@ -76,8 +76,8 @@ func runPromtool(t *testing.T, file string) {
 	}
 }
 
-func TestMetrics_nameTheClusterInOneSeriesOnly(t *testing.T) {
-	p := newPlace(t)
+func TestMetrics_includeClusterIDInOneSeriesOnly(t *testing.T) {
+	p := newTestNode(t)
 	n, _ := p.serve()
 	id := n.keys.credentials.Identity().Cluster
 	status, metrics := p.probe("/metrics")
@@ -107,14 +107,14 @@ func TestRules_linkToASectionOfTheManual(t *testing.T) {
 			continue
 		}
 		parts := link.FindStringSubmatch(rule.Annotations["runbook_url"])
-		if parts == nil || !regexp.MustCompile(`(?mi)^#+ `+strings.ReplaceAll(parts[2], "-", " ")+`$`).Match(read(t, "../../../"+parts[1])) {
+		if parts == nil || !regexp.MustCompile(`(?mi)^#+ `+strings.ReplaceAll(parts[2], "-", " ")+`$`).Match(readFile(t, "../../../"+parts[1])) {
 			t.Errorf("%s links to %q", rule.Alert, rule.Annotations["runbook_url"])
 		}
 	}
 }
 
-func TestDashboard_showsWhatOperatorsAreAlertedAbout(t *testing.T) {
-	dashboard := string(read(t, "../../../deploy/grafana/domicile.json"))
+func TestDashboard_showsMetricsUsedInAlerts(t *testing.T) {
+	dashboard := string(readFile(t, "../../../deploy/grafana/domicile.json"))
 	for _, metric := range strings.Fields(`cluster_last_backup_timestamp_seconds backup_proven_timestamp_seconds backup_blocked
 		webhook_refused_seconds cluster_quiet cluster_frozen_organizations public_certificate_expiry_timestamp_seconds
 		cluster_divergence cluster_compared_timestamp_seconds`) {
@@ -173,6 +173,6 @@ func TestDashboard_showsOnlyTheSelectedCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	file := filepath.Join(t.TempDir(), "dashboard.yaml")
-	write(t, file, cases)
+	writeFile(t, file, cases)
 	runPromtool(t, file)
 }

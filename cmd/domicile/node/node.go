@@ -34,7 +34,7 @@ type node struct {
 	handler   http.Handler
 	cfg       config.Config
 	latest    config.Config // the last valid configuration that was read
-	taken     settings      // what is in force
+	active    settings      // what is in force
 	keys      keys
 	cluster   *cluster.Node
 	scheduler *jobs.Scheduler
@@ -48,11 +48,11 @@ type node struct {
 
 // assemble builds the node without opening network or disk, so it finds every error in a configuration. The caller closes the node.
 func assemble(ctx context.Context, cfg config.Config, export telemetry.Settings) (_ *node, err error) {
-	n := &node{cfg: cfg, latest: cfg, taken: settingsOf(cfg)}
+	n := &node{cfg: cfg, latest: cfg, active: newSettings(cfg)}
 	if n.keys, err = loadKeys(ctx, cfg); err != nil {
 		return nil, err
 	}
-	if n.observability, err = observe(ctx, cfg, export, n.keys.credentials.Identity()); err != nil {
+	if n.observability, err = newObservability(ctx, cfg, export, n.keys.credentials.Identity()); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -63,11 +63,11 @@ func assemble(ctx context.Context, cfg config.Config, export telemetry.Settings)
 	if n.backups, err = newBackups(cfg, n.keys, n.logger); err != nil {
 		return nil, err
 	}
-	place := clusterConfig(cfg, n.keys)
-	place.BootstrapCheck = n.backups.bootstrap
-	place.Logger, place.Tracer, place.Describe = n.logger, n.tracing.Tracer("cluster"), n.describe
-	place.Exit = func(code int) { _ = n.output.Close(); os.Exit(code) }
-	if n.cluster, err = cluster.New(place); err != nil {
+	clusterCfg := clusterConfig(cfg, n.keys)
+	clusterCfg.BootstrapCheck = n.backups.bootstrap
+	clusterCfg.Logger, clusterCfg.Tracer, clusterCfg.Describe = n.logger, n.tracing.Tracer("cluster"), n.residencyReport
+	clusterCfg.Exit = func(code int) { _ = n.output.Close(); os.Exit(code) }
+	if n.cluster, err = cluster.New(clusterCfg); err != nil {
 		return nil, err
 	}
 	if n.services, n.handler, err = newServices(cfg, n.keys, n.observability, n.cluster, n.backups.store); err != nil {
@@ -76,7 +76,7 @@ func assemble(ctx context.Context, cfg config.Config, export telemetry.Settings)
 	if n.scheduler, err = newScheduler(cfg, n.keys, n.observability, n.cluster, n.services, n.backups); err != nil {
 		return nil, err
 	}
-	n.registry.MustRegister(certificateGauge{n.keys.live}, memoryGauge())
+	n.registry.MustRegister(certificateGauge{n.keys.live}, newMemoryGauge())
 	return n, nil
 }
 
@@ -94,45 +94,45 @@ func Serve(ctx context.Context, file string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.close()) }()
-	tuneMemory(startGrowth)
+	setGCPercent(startupGCPercent)
 	if err := telemetry.NewRaftSink(n.registry).Install(); err != nil {
 		return err
 	}
 	if err := n.open(ctx); err != nil {
 		return err
 	}
-	reloading, stop := context.WithCancel(ctx)
+	reloadCtx, stop := context.WithCancel(ctx)
 	defer stop()
-	go n.reloadOn(reloading, hangUps, file)
+	go n.reloadOnSignal(reloadCtx, hangUps, file)
 	return n.run(ctx)
 }
 
 // open opens the disk and the listeners.
 func (n *node) open(ctx context.Context) error {
 	n.logger.Info("starting", "version", release.Version(), "commit", release.Commit())
-	if err := mayEnter(n.cfg); err != nil {
+	if err := checkCanJoin(n.cfg); err != nil {
 		return err
 	}
-	for _, warning := range slices.Concat(shutNetworks(n.cfg), shutServiceNetworks(n.cfg), n.export.Warnings) {
+	for _, warning := range slices.Concat(checkAllowLists(n.cfg), checkServiceAllowLists(n.cfg), n.export.Warnings) {
 		n.logger.Warn(warning)
 	}
 	var err error
-	if n.public, err = listen(n.cfg, n.keys.live.tls()); err != nil {
+	if n.public, err = listen(n.cfg, n.keys.live.tlsConfig()); err != nil {
 		return err
 	}
 	n.loadCalls()
 	if err := n.cluster.Start(ctx); err != nil {
 		return err
 	}
-	tuneMemory(growth)
+	setGCPercent(servingGCPercent)
 	n.registry.MustRegister(n.cluster.Metrics()...)
 	n.ops, err = telemetry.NewOps(telemetry.OpsConfig{
 		Addr: n.cfg.OpsListen, Registry: n.registry, Level: n.level,
 		Live:     []telemetry.Check{{Name: "node", Probe: n.cluster.Live}},
 		Ready:    []telemetry.Check{{Name: "node", Probe: n.ready}},
-		Warnings: []telemetry.Check{{Name: "certificate", Probe: n.keys.live.certificateFault}, {Name: "disk", Probe: n.cluster.DiskWarning}},
+		Warnings: []telemetry.Check{{Name: "certificate", Probe: n.keys.live.checkCertificate}, {Name: "disk", Probe: n.cluster.DiskWarning}},
 		Status:   func() any { return n.status() },
-		Digest:   func() any { return digestOf(n.cluster) },
+		Digest:   func() any { return currentDigest(n.cluster) },
 	})
 	if err == nil {
 		err = n.exportMetrics(ctx)
@@ -185,7 +185,7 @@ type ledgerDigest struct {
 	Digest string `json:"digest"`
 }
 
-func digestOf(node *cluster.Node) ledgerDigest {
+func currentDigest(node *cluster.Node) ledgerDigest {
 	seq, digest := node.Digest()
 	return ledgerDigest{seq, digest}
 }
@@ -193,28 +193,28 @@ func digestOf(node *cluster.Node) ledgerDigest {
 // GOGC values. Records are many and long-lived, and requests allocate little, so the collector can run half as often as by default. Loading the
 // ledger creates hardly any garbage.
 const (
-	growth      = 200
-	startGrowth = 500
+	servingGCPercent = 200
+	startupGCPercent = 500
 )
 
-// tuneMemory tunes the garbage collector, unless GOGC is set in the environment.
-func tuneMemory(percent int) {
+// setGCPercent tunes the garbage collector, unless GOGC is set in the environment.
+func setGCPercent(percent int) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(percent)
 	}
 }
 
 // listen opens the public listener; nil: it speaks plain HTTP.
-func listen(cfg config.Config, settings *tls.Config) (net.Listener, error) {
+func listen(cfg config.Config, tlsConfig *tls.Config) (net.Listener, error) {
 	listener, err := net.Listen("tcp", cfg.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("listen: %w", err)
 	}
 	if cfg.ProxyProtocol {
-		listener = behindBalancer(listener, cfg.TrustedProxies)
+		listener = newProxyProtocolListener(listener, cfg.TrustedProxies)
 	}
-	if settings != nil {
-		return tls.NewListener(listener, settings), nil
+	if tlsConfig != nil {
+		return tls.NewListener(listener, tlsConfig), nil
 	}
 	return listener, nil
 }
@@ -225,34 +225,34 @@ func listen(cfg config.Config, settings *tls.Config) (net.Listener, error) {
 func (n *node) run(ctx context.Context) error {
 	opsContext, stopOps := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopOps()
-	recording, stopRecording := context.WithCancel(context.WithoutCancel(ctx))
+	recordCtx, stopRecording := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopRecording()
 	server := httpapi.NewServer(n.handler, n.logger)
 	server.RegisterOnShutdown(n.services.Console.Events.Stop)
-	group, failed := errgroup.WithContext(ctx)
+	group, groupCtx := errgroup.WithContext(ctx)
 	group.Go(func() error { return n.ops.Serve(opsContext) })
 	group.Go(func() error {
-		n.services.Recorder.Run(recording)
+		n.services.Recorder.Run(recordCtx)
 		return nil
 	})
 	group.Go(func() error {
-		n.services.SignIn.Run(recording)
+		n.services.SignIn.Run(recordCtx)
 		return nil
 	})
 	group.Go(func() error {
-		n.keepCalls(opsContext)
+		n.saveCallsPeriodically(opsContext)
 		return nil
 	})
 	group.Go(func() error {
-		n.scheduler.Run(failed)
+		n.scheduler.Run(groupCtx)
 		return nil
 	})
 	group.Go(func() error {
-		n.backups.watchVolume(failed, n.logger)
+		n.backups.watchVolume(groupCtx, n.logger)
 		return nil
 	})
 	group.Go(func() error {
-		n.keys.live.watchCertificate(failed, n.logger)
+		n.keys.live.watchCertificate(groupCtx, n.logger)
 		return nil
 	})
 	group.Go(func() error {
@@ -262,35 +262,35 @@ func (n *node) run(ctx context.Context) error {
 		return nil
 	})
 	group.Go(func() error {
-		<-failed.Done()
+		<-groupCtx.Done()
 		defer stopOps()
-		stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), n.cfg.DrainDelay+30*time.Second)
+		stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), n.cfg.DrainDelay+30*time.Second)
 		defer cancel()
 		n.logger.Info("stopping", "step", "drain", "delay", n.cfg.DrainDelay)
 		n.cluster.Drain()
 		drained := time.After(n.cfg.DrainDelay)
-		n.flush(stopping)
+		n.flush(stopCtx)
 		<-drained
-		if err := n.cluster.TransferLeadership(stopping); err != nil {
+		if err := n.cluster.TransferLeadership(stopCtx); err != nil {
 			n.logger.Warn("stopping", "step", "leadership not handed over", "error", err)
 		}
-		err := server.Shutdown(stopping)
-		n.services.Local.Wait(stopping)
+		err := server.Shutdown(stopCtx)
+		n.services.Local.Wait(stopCtx)
 		stopRecording()
-		n.flush(stopping)
-		return errors.Join(err, n.cluster.Shutdown(stopping))
+		n.flush(stopCtx)
+		return errors.Join(err, n.cluster.Shutdown(stopCtx))
 	})
 	n.logger.Info("serving", "listen", n.cfg.Listen, "ops", n.cfg.OpsListen, "data", filepath.Base(n.cfg.DataDir))
 	return group.Wait()
 }
 
-// flushPatience is how long a stopping node waits to flush its buffered log entries. It equals a write's wait for a leader, but is for
+// flushTimeout is how long a stopping node waits to flush its buffered log entries. It equals a write's wait for a leader, but is for
 // all of them together, because the region may be down.
-const flushPatience = 5 * time.Second
+const flushTimeout = 5 * time.Second
 
 // flush writes the buffered entries of the organizations' logs.
 func (n *node) flush(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, flushPatience)
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
 	n.services.Recorder.Flush(ctx)
 	n.services.SignIn.Flush(ctx)

@@ -19,17 +19,17 @@ import (
 
 // observability is what every package reports to.
 type observability struct {
-	logger   *slog.Logger
-	level    *slog.LevelVar
-	output   *telemetry.BufferedWriter
-	registry *prometheus.Registry
-	tracing  *telemetry.Tracing
-	export   telemetry.Settings
-	source   telemetry.Source
-	exports  []func(context.Context) error // flush and stop the exporters
+	logger        *slog.Logger
+	level         *slog.LevelVar
+	output        *telemetry.BufferedWriter
+	registry      *prometheus.Registry
+	tracing       *telemetry.Tracing
+	export        telemetry.Settings
+	source        telemetry.Source
+	stopExporters []func(context.Context) error // flush and stop the exporters
 }
 
-func observe(ctx context.Context, cfg config.Config, export telemetry.Settings, identity seal.Identity) (*observability, error) {
+func newObservability(ctx context.Context, cfg config.Config, export telemetry.Settings, identity seal.Identity) (*observability, error) {
 	o := &observability{level: new(slog.LevelVar), registry: telemetry.NewRegistry(), export: export}
 	if err := o.level.UnmarshalText([]byte(cfg.Log.Level)); err != nil {
 		return nil, fmt.Errorf("log.level: %w", err)
@@ -46,7 +46,7 @@ func observe(ctx context.Context, cfg config.Config, export telemetry.Settings, 
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("log.endpoint: %w", err), o.output.Close())
 		}
-		o.logger, o.exports = logger, append(o.exports, stop)
+		o.logger, o.stopExporters = logger, append(o.stopExporters, stop)
 	}
 	var err error
 	o.tracing, err = telemetry.NewTracing(ctx, telemetry.TraceConfig{
@@ -70,8 +70,8 @@ func exportSettings(cfg config.Config) telemetry.Settings {
 	}, getenv)
 }
 
-// collectors names the destinations of telemetry for the residency report.
-func collectors(export telemetry.Settings) (names []string) {
+// collectorNames names the destinations of telemetry for the residency report.
+func collectorNames(export telemetry.Settings) (names []string) {
 	for _, address := range []string{export.Logs, export.Metrics, export.Traces} {
 		if collector, err := egress.NewCollector(address); err == nil && address != "" {
 			names = append(names, collector.String())
@@ -89,7 +89,7 @@ func (o *observability) exportMetrics(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("metrics.endpoint: %w", err)
 	}
-	o.exports = append(o.exports, stop)
+	o.stopExporters = append(o.stopExporters, stop)
 	return nil
 }
 
@@ -98,7 +98,7 @@ func (o *observability) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	errs := []error{o.tracing.Shutdown(ctx)}
-	for _, stop := range o.exports {
+	for _, stop := range o.stopExporters {
 		errs = append(errs, stop(ctx))
 	}
 	return errors.Join(append(errs, o.output.Close())...)

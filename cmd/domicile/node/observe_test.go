@@ -36,13 +36,13 @@ func newCollector(t *testing.T) *collector {
 
 func (c *collector) host() string { return c.Listener.Addr().String() }
 
-// exportAll runs a node with more configuration, lets it produce each signal, and stops it. It returns the collectors that the
+// runAndExport runs a node with more configuration, lets it produce each signal, and stops it. It returns the collectors that the
 // residency report allows.
-func exportAll(t *testing.T, configuration string, header http.Header) (allowed string) {
+func runAndExport(t *testing.T, configuration string, header http.Header) (allowed string) {
 	t.Run("node", func(t *testing.T) {
-		p := newPlace(t)
-		p.change("domicile.yaml", "drain_delay", configuration+"\ndrain_delay")
-		p.change("domicile.yaml", "level: error", "level: info")
+		p := newTestNode(t)
+		p.replaceInFile("domicile.yaml", "drain_delay", configuration+"\ndrain_delay")
+		p.replaceInFile("domicile.yaml", "level: error", "level: info")
 		n, _ := p.serve()
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+p.public+"/nothing", nil)
 		if err != nil {
@@ -55,7 +55,7 @@ func exportAll(t *testing.T, configuration string, header http.Header) (allowed 
 			t.Fatal(err)
 		}
 		defer response.Body.Close()
-		for _, row := range n.allowed() {
+		for _, row := range n.allowedDestinations() {
 			if row.Kind == string(egress.ToTelemetry) {
 				allowed = row.To
 			}
@@ -74,7 +74,7 @@ func TestOTelVariables_exportNothingUnlessEnabled(t *testing.T) {
 	fromVariable, fromFile := newCollector(t), newCollector(t)
 	setOTelVariables(t, fromVariable)
 	t.Setenv("OTEL_SDK_DISABLED", "true")
-	allowed := exportAll(t, "metrics: {endpoint: "+fromFile.URL+"}", http.Header{})
+	allowed := runAndExport(t, "metrics: {endpoint: "+fromFile.URL+"}", http.Header{})
 	if len(fromVariable.bodies) > 0 || allowed != fromFile.host() {
 		t.Errorf("the variable's collector got %d signals, and the report allows %q", len(fromVariable.bodies), allowed)
 	}
@@ -83,15 +83,15 @@ func TestOTelVariables_exportNothingUnlessEnabled(t *testing.T) {
 	}
 }
 
-func TestOTelVariables_fillInWhatTheFileLeavesOpenAndAreReported(t *testing.T) {
+func TestOTelVariables_supplyDefaultsAndAreReported(t *testing.T) {
 	fromVariable, fromFile := newCollector(t), newCollector(t)
 	setOTelVariables(t, fromVariable)
-	allowed := exportAll(t, "otel_variables: true\nmetrics: {endpoint: "+fromFile.URL+"}", http.Header{})
+	allowed := runAndExport(t, "otel_variables: true\nmetrics: {endpoint: "+fromFile.URL+"}", http.Header{})
 	for path, c := range map[string]*collector{"/v1/traces": fromVariable, "/v1/logs": fromVariable, "/v1/metrics": fromFile} {
 		if !strings.Contains(c.bodies[path], "renamed-service") {
 			t.Errorf("%s did not arrive with the service's name", path)
 		}
-		called := slices.ContainsFunc(egress.Called.Rows(), func(row api.Called) bool {
+		called := slices.ContainsFunc(egress.DefaultCounter.Rows(), func(row api.Called) bool {
 			return row.Kind == string(egress.ToTelemetry) && row.Host == c.host()
 		})
 		if !called || !strings.Contains(allowed, c.host()) {
@@ -103,16 +103,16 @@ func TestOTelVariables_fillInWhatTheFileLeavesOpenAndAreReported(t *testing.T) {
 	}
 }
 
-func TestOTelVariables_invalidOnesAreWarnings(t *testing.T) {
+func TestOTelVariables_invalidValuesCauseWarnings(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "127.0.0.1")
-	p := newPlace(t)
-	p.change("domicile.yaml", "drain_delay", "otel_variables: true\ndrain_delay")
-	if verdict, err := Check(t.Context(), p.config()); err != nil || !strings.Contains(strings.Join(verdict.Warnings, "\n"), "OTEL_EXPORTER_OTLP_ENDPOINT is ignored") {
-		t.Errorf("got %+v, %v", verdict, err)
+	p := newTestNode(t)
+	p.replaceInFile("domicile.yaml", "drain_delay", "otel_variables: true\ndrain_delay")
+	if result, err := Check(t.Context(), p.configPath()); err != nil || !strings.Contains(strings.Join(result.Warnings, "\n"), "OTEL_EXPORTER_OTLP_ENDPOINT is ignored") {
+		t.Errorf("got %+v, %v", result, err)
 	}
 }
 
-func TestTelemetry_followsNoRedirectToAnotherHost(t *testing.T) {
+func TestTelemetry_doesNotFollowRedirectToAnotherHost(t *testing.T) {
 	other := newCollector(t)
 	_, port, _ := net.SplitHostPort(other.host())
 	var redirected sync.Map
@@ -122,7 +122,7 @@ func TestTelemetry_followsNoRedirectToAnotherHost(t *testing.T) {
 	}))}
 	defer redirector.Close()
 	setOTelVariables(t, redirector)
-	exportAll(t, "otel_variables: true", http.Header{})
+	runAndExport(t, "otel_variables: true", http.Header{})
 	for _, path := range []string{"/v1/traces", "/v1/metrics", "/v1/logs"} {
 		if _, ok := redirected.Load(path); !ok || other.bodies[path] != "" {
 			t.Errorf("%s: sent %t, and the other host got %d bytes", path, ok, len(other.bodies[path]))
@@ -133,7 +133,7 @@ func TestTelemetry_followsNoRedirectToAnotherHost(t *testing.T) {
 func TestTraces_continueFromProxiesThatReplaceTheHeader(t *testing.T) {
 	c := newCollector(t)
 	// The ids are the bytes of "trace-of-a-proxy" and "its-span", so that they can be found in the protocol buffer.
-	exportAll(t, "trusted_proxies: [127.0.0.0/8]\ntraces: {sample: 1e-15, trust_forwarded: true, endpoint: "+c.URL+"}", http.Header{
+	runAndExport(t, "trusted_proxies: [127.0.0.0/8]\ntraces: {sample: 1e-15, trust_forwarded: true, endpoint: "+c.URL+"}", http.Header{
 		"Traceparent": {"00-74726163652d6f662d612d70726f7879-6974732d7370616e-01"}, "X-Forwarded-For": {"203.0.113.7"},
 	})
 	if !strings.Contains(c.bodies["/v1/traces"], "trace-of-a-proxy") {

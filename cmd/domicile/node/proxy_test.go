@@ -15,21 +15,23 @@ import (
 
 // A trusted balancer on layer 4 says who the client is, in both versions of its protocol; without that its connections are refused, and from
 // all others it is no request.
-func TestField_surroundings10_proxyProtocol(t *testing.T) {
-	ask := func(trusted, hello string) (answer string) {
+func TestProxyProtocol_acceptsHeaderOnlyFromTrustedPeers(t *testing.T) {
+	send := func(trusted, header string) (result string) {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
 		server := http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.RemoteAddr) })}
-		go func() { _ = server.Serve(behindBalancer(listener, []netip.Prefix{netip.MustParsePrefix(trusted)})) }()
+		go func() {
+			_ = server.Serve(newProxyProtocolListener(listener, []netip.Prefix{netip.MustParsePrefix(trusted)}))
+		}()
 		defer server.Close()
 		conn, err := net.Dial("tcp", listener.Addr().String())
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer conn.Close()
-		_, _ = fmt.Fprintf(conn, "%sGET / HTTP/1.1\r\nHost: us\r\n\r\n", hello)
+		_, _ = fmt.Fprintf(conn, "%sGET / HTTP/1.1\r\nHost: us\r\n\r\n", header)
 		response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 		if err != nil {
 			return "nothing"
@@ -39,16 +41,16 @@ func TestField_surroundings10_proxyProtocol(t *testing.T) {
 		return fmt.Sprint(response.StatusCode, " ", string(body))
 	}
 	client := &net.TCPAddr{IP: net.ParseIP("203.0.113.7"), Port: 51234}
-	second, err := proxyproto.HeaderProxyFromAddrs(2, client, &net.TCPAddr{IP: net.ParseIP("192.0.2.1"), Port: 443}).Format()
+	headerV2, err := proxyproto.HeaderProxyFromAddrs(2, client, &net.TCPAddr{IP: net.ParseIP("192.0.2.1"), Port: 443}).Format()
 	if err != nil {
 		t.Fatal(err)
 	}
-	const first, trusted, others = "PROXY TCP4 203.0.113.7 192.0.2.1 51234 443\r\n", "127.0.0.0/8", "10.0.0.0/8"
-	for name, c := range map[string]struct{ trusted, hello, want string }{
-		"version 1": {trusted, first, "200 203.0.113.7:51234"}, "version 2": {trusted, string(second), "200 203.0.113.7:51234"},
-		"a balancer that does not say it": {trusted, "", "nothing"}, "a client that says it": {others, first, "400 "}, "a client": {others, "", "200 127.0.0.1:"},
+	const headerV1, trusted, others = "PROXY TCP4 203.0.113.7 192.0.2.1 51234 443\r\n", "127.0.0.0/8", "10.0.0.0/8"
+	for name, c := range map[string]struct{ trusted, header, want string }{
+		"version 1": {trusted, headerV1, "200 203.0.113.7:51234"}, "version 2": {trusted, string(headerV2), "200 203.0.113.7:51234"},
+		"a balancer that does not say it": {trusted, "", "nothing"}, "a client that says it": {others, headerV1, "400 "}, "a client": {others, "", "200 127.0.0.1:"},
 	} {
-		if got := ask(c.trusted, c.hello); !strings.HasPrefix(got, c.want) {
+		if got := send(c.trusted, c.header); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

@@ -16,12 +16,12 @@ import (
 var errQuiet = directory.Errorf(directory.KindConflict, "",
 	"this region was restored, and sends nothing until an operator says that it is the real one: domicile quiet end")
 
-func mailUnlessQuiet(node *cluster.Node, send func(context.Context, mail.Letter) error) func(context.Context, mail.Letter) error {
-	return func(ctx context.Context, letter mail.Letter) error {
+func blockEmailWhileQuiet(node *cluster.Node, send func(context.Context, mail.Message) error) func(context.Context, mail.Message) error {
+	return func(ctx context.Context, email mail.Message) error {
 		if node.Quiet() {
 			return errQuiet
 		}
-		return send(ctx, letter)
+		return send(ctx, email)
 	}
 }
 
@@ -39,11 +39,11 @@ func (s quietPhone) Send(ctx context.Context, m phone.Message) error {
 	return s.next.Send(ctx, m)
 }
 
-// unlessQuiet returns a client that refuses all calls while the region is quiet.
-func unlessQuiet(node *cluster.Node, client *http.Client) *http.Client {
-	shut := *client
-	shut.Transport = quietTransport{node, client.Transport}
-	return &shut
+// blockClientWhileQuiet returns a client that refuses all calls while the region is quiet.
+func blockClientWhileQuiet(node *cluster.Node, client *http.Client) *http.Client {
+	wrapped := *client
+	wrapped.Transport = quietTransport{node, client.Transport}
+	return &wrapped
 }
 
 type quietTransport struct {

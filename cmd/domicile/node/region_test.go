@@ -9,8 +9,8 @@ import (
 )
 
 // The alerts fire for what they name, and for nothing else.
-func TestField_surroundings17_alertsNameTheirCause(t *testing.T) {
-	for _, file := range ruleTests(t) {
+func TestAlerts_passPromtoolTests(t *testing.T) {
+	for _, file := range ruleTestFiles(t) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			t.Parallel()
 			runPromtool(t, file)
@@ -19,40 +19,40 @@ func TestField_surroundings17_alertsNameTheirCause(t *testing.T) {
 }
 
 // --check refuses a network in allow_private that stays blocked, and gives the reason.
-func TestField_surroundings19_loopbackIsRefusedWithTheReason(t *testing.T) {
-	for network, refused := range map[string]bool{
+func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
+	for network, wantErr := range map[string]bool{
 		"127.0.0.1/32": true, "127.0.0.0/8": true, "::1/128": true, "169.254.169.254/32": true, "100.100.100.200/32": true, "fe80::/10": true,
 		"10.1.0.0/16": false, "10.1.2.3/32": false, "100.64.0.0/10": false, "fd00::/8": false, "0.0.0.0/0": false, "192.168.1.0/24": false,
 	} {
-		p := newPlace(t)
-		p.change("domicile.yaml", "log: ", `applications: {allow_private: ["`+network+`"]}`+"\nlog: ")
-		_, err := Check(t.Context(), p.config())
-		if got := err != nil && strings.Contains(err.Error(), "applications.allow_private: "+network+" opens nothing, because"); got != refused {
+		p := newTestNode(t)
+		p.replaceInFile("domicile.yaml", "log: ", `applications: {allow_private: ["`+network+`"]}`+"\nlog: ")
+		_, err := Check(t.Context(), p.configPath())
+		if got := err != nil && strings.Contains(err.Error(), "applications.allow_private: "+network+" opens nothing, because"); got != wantErr {
 			t.Errorf("%s: %v", network, err)
 		}
 	}
 }
 
 // The metric of a renewed certificate is right without a reload, and so is what browsers get.
-func TestField_surroundings19_renewedCertificate(t *testing.T) {
-	p := newPlace(t)
+func TestCertificate_renewalNeedsNoReload(t *testing.T) {
+	p := newTestNode(t)
 	n, _ := p.serve()
 	end := time.Now().Add(40 * 24 * time.Hour)
-	p.certify("public", end)
-	if got := measured(t, n, "domicile_public_certificate_expiry_timestamp_seconds"); got != float64(end.Unix()) {
+	p.writeCertificate("public", end)
+	if got := gaugeValue(t, n, "domicile_public_certificate_expiry_timestamp_seconds"); got != float64(end.Unix()) {
 		t.Errorf("the metric says %s, want %s", time.Unix(int64(got), 0), end)
 	}
 	if served := n.keys.live.certificate.Load().Leaf.NotAfter; served.Unix() != end.Unix() {
 		t.Errorf("browsers get one until %s, want %s", served, end)
 	}
-	write(t, p.path("public.key"), []byte("half of it"))
-	if got := measured(t, n, "domicile_public_certificate_expiry_timestamp_seconds"); got != float64(end.Unix()) {
+	writeFile(t, p.path("public.key"), []byte("half of it"))
+	if got := gaugeValue(t, n, "domicile_public_certificate_expiry_timestamp_seconds"); got != float64(end.Unix()) {
 		t.Error("a broken file took the certificate away")
 	}
 }
 
-// measured returns the value of a gauge.
-func measured(t *testing.T, n *node, name string) float64 {
+// gaugeValue returns the value of a gauge.
+func gaugeValue(t *testing.T, n *node, name string) float64 {
 	t.Helper()
 	families, err := n.registry.Gather()
 	if err != nil {
@@ -68,10 +68,10 @@ func measured(t *testing.T, n *node, name string) float64 {
 }
 
 // operations.md leads to the first organization.
-func TestField_surroundings19_firstOrganization(t *testing.T) {
-	_, founding, _ := strings.Cut(string(read(t, "../../../docs/operations.md")), "## Create a region")
-	founding, _, _ = strings.Cut(founding, "\n## ")
-	if !strings.Contains(founding, "domicile org create ") || !strings.Contains(founding, "domicile console") {
+func TestDocs_explainCreatingFirstOrganization(t *testing.T) {
+	_, section, _ := strings.Cut(string(readFile(t, "../../../docs/operations.md")), "## Create a region")
+	section, _, _ = strings.Cut(section, "\n## ")
+	if !strings.Contains(section, "domicile org create ") || !strings.Contains(section, "domicile console") {
 		t.Error("who has founded a region is not told how to make its first organization")
 	}
 }

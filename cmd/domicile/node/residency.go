@@ -21,35 +21,35 @@ import (
 	"domicile/internal/seal"
 )
 
-// calledAtOnce keeps an answer within a frame of the peer link.
-const calledAtOnce = 1000
+// destinationsPerPage keeps an answer within a frame of the peer link.
+const destinationsPerPage = 1000
 
-// describe is this node's part of the residency report.
-func (n *node) describe(from int) ([]byte, error) {
+// residencyReport is this node's part of the residency report.
+func (n *node) residencyReport(from int) ([]byte, error) {
 	machine, _ := os.Hostname()              // or it is not known
 	mounts, _ := os.ReadFile("/proc/mounts") // likewise
 	keyring := "file " + n.cfg.KeyringFile
 	if len(n.cfg.KeyringCommand) > 0 {
 		keyring = "command " + n.cfg.KeyringCommand[0] // its arguments may be secret
 	}
-	called := egress.Called.Rows()
+	called := egress.DefaultCounter.Rows()
 	return json.Marshal(api.NodeReport{
-		Version: release.Version(), Machine: machine, Volume: volumeOf(n.cfg.DataDir, string(mounts)),
+		Version: release.Version(), Machine: machine, Volume: describeVolume(n.cfg.DataDir, string(mounts)),
 		KeyringFrom: keyring, Keys: n.keys.keyring.IDs(), ActiveKey: n.keys.keyring.ActiveID(), Resealed: n.cluster.Resealed(),
-		KeyringError:  n.keys.reloads.lastRefusal(),
-		OperatorToken: n.keys.live.operatorHash() != [32]byte{}, Allowed: n.allowed(),
-		Since: n.countsSince, Called: called[min(from, len(called)):min(from+calledAtOnce, len(called))],
+		KeyringError:  n.keys.reloads.lastError(),
+		OperatorToken: n.keys.live.operatorHash() != [32]byte{}, Allowed: n.allowedDestinations(),
+		Since: n.countsSince, Called: called[min(from, len(called)):min(from+destinationsPerPage, len(called))],
 		BackupWarnings: n.backups.warnings(),
 	})
 }
 
-// allowed has a row for each kind of destination.
-func (n *node) allowed() []api.Allowed {
+// allowedDestinations has a row for each kind of destination.
+func (n *node) allowedDestinations() []api.Allowed {
 	cfg := &n.cfg
 	row := func(kind egress.Kind, gets string, to ...string) api.Allowed {
 		return api.Allowed{Kind: string(kind), Gets: gets, To: strings.Join(slices.DeleteFunc(to, func(s string) bool { return s == "" }), ", ")}
 	}
-	chosen := func(ports []uint16, private []netip.Prefix) string {
+	describeRange := func(ports []uint16, private []netip.Prefix) string {
 		to := fmt.Sprint("public addresses at ports ", append([]uint16{443}, ports...))
 		if len(private) > 0 {
 			to += fmt.Sprint(", also in ", private)
@@ -63,11 +63,11 @@ func (n *node) allowed() []api.Allowed {
 		row(egress.ToPeer, "all data", "nodes with a certificate of this cluster"),
 		row(egress.ToBackup, "all data, encrypted", cfg.Backup.To, hostOf(cfg.Backup.S3.Endpoint)),
 		row(egress.ToCredentials, "the node's identity token, if it has one", roleHost(cfg.Backup.S3)),
-		row(egress.ToProvider, "sign-in codes, client credentials", chosen(providerPorts(n.cluster), cfg.IdP.AllowPrivate)),
-		row(egress.ToApplication, "events about people, logs, logouts", chosen(cfg.Applications.AllowPorts, cfg.Applications.AllowPrivate)),
+		row(egress.ToProvider, "sign-in codes, client credentials", describeRange(providerPorts(n.cluster), cfg.IdP.AllowPrivate)),
+		row(egress.ToApplication, "events about people, logs, logouts", describeRange(cfg.Applications.AllowPorts, cfg.Applications.AllowPrivate)),
 		row(egress.ToMail, "mails, with names and addresses", cfg.Mail.SMTP, hostOf(cfg.Mail.OAuth.TokenURL)),
 		row(egress.ToPhone, "telephone numbers, codes", hostOf(cfg.Phone.Webhook)),
-		row(egress.ToTelemetry, "logs, metrics, traces", collectors(exportSettings(n.cfg))...),
+		row(egress.ToTelemetry, "logs, metrics, traces", collectorNames(exportSettings(n.cfg))...),
 		row(egress.ToDNS, "host and domain names", append([]string{"the system's name servers"}, cfg.DNS.Servers...)...),
 	}
 }
@@ -80,10 +80,10 @@ func hostOf(address string) string {
 	return ""
 }
 
-// volumeOf names a directory, and the file system that it is on.
-func volumeOf(dir, mounts string) string {
-	if whole, err := filepath.Abs(dir); err == nil {
-		dir = whole
+// describeVolume names a directory, and the file system that it is on.
+func describeVolume(dir, mounts string) string {
+	if abs, err := filepath.Abs(dir); err == nil {
+		dir = abs
 	}
 	if real, err := filepath.EvalSymlinks(dir); err == nil {
 		dir = real
@@ -123,16 +123,16 @@ func (n *node) loadCalls() {
 	}
 	n.countsSince = saved.Since
 	for _, row := range saved.Called {
-		egress.Called.Add(row)
+		egress.DefaultCounter.Add(row)
 	}
 }
 
-// keepCalls saves a new destination within a second, and the counts every few minutes and when ctx ends.
-func (n *node) keepCalls(ctx context.Context) {
+// saveCallsPeriodically saves a new destination within a second, and the counts every few minutes and when ctx ends.
+func (n *node) saveCallsPeriodically(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
-		case <-egress.Called.Grew:
+		case <-egress.DefaultCounter.NewDestination:
 		case <-time.After(5 * time.Minute):
 		}
 		select {
@@ -147,7 +147,7 @@ func (n *node) keepCalls(ctx context.Context) {
 
 func (n *node) saveCalls() error {
 	file, box := n.callsFile()
-	text, err := json.Marshal(savedCalls{n.countsSince, egress.Called.Rows()})
+	text, err := json.Marshal(savedCalls{n.countsSince, egress.DefaultCounter.Rows()})
 	if err != nil {
 		return err
 	}

@@ -13,11 +13,11 @@ import (
 
 // Restore turns a backup into the data directory of the configuration's node. Errors begin with the backup's name.
 func Restore(ctx context.Context, cfg config.Config, name string, backup io.ReadSeeker, logger *slog.Logger) (storage.BackupSummary, error) {
-	place, err := placeOf(ctx, cfg, logger)
+	clusterCfg, err := loadClusterConfig(ctx, cfg, logger)
 	if err != nil {
 		return storage.BackupSummary{}, err
 	}
-	summary, err := cluster.Restore(ctx, place, backup)
+	summary, err := cluster.Restore(ctx, clusterCfg, backup)
 	if err != nil {
 		return summary, fmt.Errorf("%s: %w", name, err)
 	}
@@ -25,20 +25,20 @@ func Restore(ctx context.Context, cfg config.Config, name string, backup io.Read
 }
 
 // RestoreData creates the data directory of the configuration's node from that of a surviving node; see cluster.RestoreData.
-func RestoreData(ctx context.Context, cfg config.Config, dir string, agree func(storage.BackupSummary) error, logger *slog.Logger) (storage.BackupSummary, error) {
-	place, err := placeOf(ctx, cfg, logger)
+func RestoreData(ctx context.Context, cfg config.Config, dir string, confirm func(storage.BackupSummary) error, logger *slog.Logger) (storage.BackupSummary, error) {
+	clusterCfg, err := loadClusterConfig(ctx, cfg, logger)
 	if err != nil {
 		return storage.BackupSummary{}, err
 	}
-	return cluster.RestoreData(ctx, place, dir, agree)
+	return cluster.RestoreData(ctx, clusterCfg, dir, confirm)
 }
 
-func placeOf(ctx context.Context, cfg config.Config, logger *slog.Logger) (cluster.Config, error) {
+func loadClusterConfig(ctx context.Context, cfg config.Config, logger *slog.Logger) (cluster.Config, error) {
 	k, err := loadKeys(ctx, cfg)
 	if err != nil {
 		return cluster.Config{}, err
 	}
-	place := clusterConfig(cfg, k)
-	place.Logger = logger
-	return place, nil
+	clusterCfg := clusterConfig(cfg, k)
+	clusterCfg.Logger = logger
+	return clusterCfg, nil
 }

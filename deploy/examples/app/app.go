@@ -59,15 +59,15 @@ func (a *app) home(w http.ResponseWriter, r *http.Request) {
 	_ = page.Execute(w, map[string]any{"User": u, "Failed": r.URL.Query().Has("error")})
 }
 
-// refused redirects to the front page after the region refused a sign-in.
-func refused(w http.ResponseWriter, r *http.Request, code, _, _ string) {
+// handleError redirects to the front page after the region refused a sign-in.
+func handleError(w http.ResponseWriter, r *http.Request, code, _, _ string) {
 	http.Redirect(w, r, "/?error="+url.QueryEscape(code), http.StatusSeeOther)
 }
 
-// failed does the same for a callback that is stale, or whose code gives no tokens.
-func failed(w http.ResponseWriter, r *http.Request, why, _ string) {
-	log.Print(why)
-	refused(w, r, "failed", "", "")
+// handleFailure does the same for a callback that is stale, or whose code gives no tokens.
+func handleFailure(w http.ResponseWriter, r *http.Request, reason, _ string) {
+	log.Print(reason)
+	handleError(w, r, "failed", "", "")
 }
 
 // startSession gives the browser a new session, and sends it to the first page.

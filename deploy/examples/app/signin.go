@@ -16,7 +16,7 @@ import (
 func (a *app) connect(ctx context.Context) (err error) {
 	a.region, err = rp.NewRelyingPartyOIDC(ctx, os.Getenv("APP_ISSUER"), os.Getenv("APP_CLIENT_ID"), os.Getenv("APP_CLIENT_SECRET"),
 		a.url+"/callback", []string{"openid", "profile", "email"}, rp.WithSigningAlgsFromDiscovery(),
-		rp.WithPKCE(httphelper.NewCookieHandler(a.secret, nil)), rp.WithErrorHandler(refused), rp.WithUnauthorizedHandler(failed))
+		rp.WithPKCE(httphelper.NewCookieHandler(a.secret, nil)), rp.WithErrorHandler(handleError), rp.WithUnauthorizedHandler(handleFailure))
 	a.mux.Handle("GET /login", rp.AuthURLHandler(rand.Text, a.region))
 	a.mux.Handle("GET /callback", rp.CodeExchangeHandler(a.callback, a.region))
 	a.mux.HandleFunc("POST /logout", func(w http.ResponseWriter, r *http.Request) {

@@ -48,23 +48,23 @@ func (m *mirror) follow() error {
 		return err
 	}
 	request.Header.Set("Authorization", "Bearer "+os.Getenv("MIRROR_KEY"))
-	answer, err := (&http.Client{Timeout: 5 * time.Minute}).Do(request)
+	resp, err := (&http.Client{Timeout: 5 * time.Minute}).Do(request)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	switch answer.StatusCode {
+	defer resp.Body.Close()
+	switch resp.StatusCode {
 	case http.StatusOK:
 	case http.StatusNotFound: // the organization is deleted, and so are its people
 		*m = mirror{}
-		return errors.Join(m.save(), errors.New(answer.Status))
+		return errors.Join(m.save(), errors.New(resp.Status))
 	case http.StatusGone: // events were missed
 		m.Next = ""
 		fallthrough
 	default:
-		return errors.New(answer.Status)
+		return errors.New(resp.Status)
 	}
-	for lines := json.NewDecoder(answer.Body); ; {
+	for lines := json.NewDecoder(resp.Body); ; {
 		var line json.RawMessage
 		if err := lines.Decode(&line); err != nil {
 			return err

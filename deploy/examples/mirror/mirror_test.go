@@ -8,14 +8,14 @@ import (
 )
 
 // A mirror that is kept by a webhook has the right last word, and goes on in the feed from where it has everything.
-func TestField_surroundings01_mirror(t *testing.T) {
+func TestMirror_handlesEarlyDeactivation(t *testing.T) {
 	m := &mirror{Rows: make(map[string]json.RawMessage)}
-	tell := func(id, what string, active bool) {
-		m.apply(json.RawMessage(fmt.Sprintf(`{"id":%q,"type":"user.%s","organization":"acme","user":{"id":"ada","active":%t}}`, id, what, active)))
+	deliver := func(id, eventType string, active bool) {
+		m.apply(json.RawMessage(fmt.Sprintf(`{"id":%q,"type":"user.%s","organization":"acme","user":{"id":"ada","active":%t}}`, id, eventType, active)))
 	}
-	tell("1.0.0~9.0.0", "deactivated", false) // before its turn
-	tell("2.0.0", "updated", true)
-	tell("9.0.0", "deactivated", false)
+	deliver("1.0.0~9.0.0", "deactivated", false) // before its turn
+	deliver("2.0.0", "updated", true)
+	deliver("9.0.0", "deactivated", false)
 	if row := string(m.Rows["acme/user//ada"]); !strings.Contains(row, `"active":false`) || m.Next != "9.0.0" {
 		t.Errorf("at the end: %s, next %s", row, m.Next)
 	}

@@ -15,12 +15,12 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 )
 
-// Mood is how a server responds to queries.
-type Mood int
+// Mode is how a server responds to queries.
+type Mode int
 
 // The moods.
 const (
-	Truthful Mood = iota
+	Normal   Mode = iota
 	Failing       // SERVFAIL
 	Refusing      // REFUSED
 	Silent        // never responds
@@ -33,37 +33,37 @@ type Server struct {
 
 	stream  net.Listener
 	packets net.PacketConn
-	work    sync.WaitGroup
+	wg      sync.WaitGroup
 
 	mu      sync.Mutex
 	records map[string][][]string // guarded by mu; by name without the last dot, each record's strings
 	hosts   map[string]*host      // guarded by mu; by name without the last dot
-	mood    Mood                  // guarded by mu
-	asked   map[string]int        // guarded by mu; questions by network
+	mode    Mode                  // guarded by mu
+	queries map[string]int        // guarded by mu; questions by network
 }
 
 // host is a name with addresses.
 type host struct {
 	answers [][]netip.Addr
-	asked   map[dnsmessage.Type]int // questions by type, A or AAAA
+	queries map[dnsmessage.Type]int // questions by type, A or AAAA
 }
 
 // next returns the addresses of a type for the next lookup.
 func (h *host) next(kind dnsmessage.Type) []netip.Addr {
-	turn := min(h.asked[kind], len(h.answers)-1)
-	h.asked[kind]++
+	turn := min(h.queries[kind], len(h.answers)-1)
+	h.queries[kind]++
 	return slices.DeleteFunc(slices.Clone(h.answers[turn]), func(a netip.Addr) bool { return a.Is4() != (kind == dnsmessage.TypeA) })
 }
 
-// Test is as much of a *testing.T as New needs.
-type Test interface {
+// TB is as much of a *testing.T as New needs.
+type TB interface {
 	Helper()
 	Cleanup(func())
 	Fatal(args ...any)
 }
 
 // New starts a server without records; it ends with the test.
-func New(t Test) *Server {
+func New(t TB) *Server {
 	t.Helper()
 	for range 20 { // until a port is free for both UDP and TCP
 		s, err := Listen("127.0.0.1:0")
@@ -89,17 +89,17 @@ func Listen(address string) (*Server, error) {
 	}
 	s := &Server{
 		Address: stream.Addr().String(), stream: stream, packets: packets,
-		records: make(map[string][][]string), hosts: make(map[string]*host), asked: make(map[string]int),
+		records: make(map[string][][]string), hosts: make(map[string]*host), queries: make(map[string]int),
 	}
-	s.work.Go(func() { s.servePackets(packets) })
-	s.work.Go(func() { s.serveStreams(stream) })
+	s.wg.Go(func() { s.serveUDP(packets) })
+	s.wg.Go(func() { s.serveTCP(stream) })
 	return s, nil
 }
 
 // Close ends the server.
 func (s *Server) Close() {
 	_, _ = s.packets.Close(), s.stream.Close()
-	s.work.Wait()
+	s.wg.Wait()
 }
 
 // Resolver asks this server and no other.
@@ -109,8 +109,8 @@ func (s *Server) Resolver() *net.Resolver {
 	}}
 }
 
-// Set sets a name's TXT records, each split into strings of at most 255 bytes. Without records, it removes them.
-func (s *Server) Set(name string, records ...string) {
+// SetTXT sets a name's TXT records, each split into strings of at most 255 bytes. Without records, it removes them.
+func (s *Server) SetTXT(name string, records ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.records, name)
@@ -123,8 +123,8 @@ func (s *Server) Set(name string, records ...string) {
 	}
 }
 
-// SetStrings gives a name one TXT record of these strings.
-func (s *Server) SetStrings(name string, texts ...string) {
+// SetTXTStrings gives a name one TXT record of these strings.
+func (s *Server) SetTXTStrings(name string, texts ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.records[name] = [][]string{texts}
@@ -138,50 +138,50 @@ func (s *Server) SetAddresses(name string, answers ...[]netip.Addr) {
 	s.hosts[name] = &host{answers, make(map[dnsmessage.Type]int)}
 }
 
-// Feel changes the mood.
-func (s *Server) Feel(mood Mood) {
+// SetMode changes the mood.
+func (s *Server) SetMode(mode Mode) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mood = mood
+	s.mode = mode
 }
 
-// Asked counts the questions that came over a network, "udp" or "tcp".
-func (s *Server) Asked(network string) int {
+// QueryCount counts the questions that came over a network, "udp" or "tcp".
+func (s *Server) QueryCount(network string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.asked[network]
+	return s.queries[network]
 }
 
-func (s *Server) servePackets(conn net.PacketConn) {
+func (s *Server) serveUDP(conn net.PacketConn) {
 	packet := make([]byte, 4096)
 	for {
 		n, from, err := conn.ReadFrom(packet)
 		if err != nil {
 			return
 		}
-		if reply := s.answer(packet[:n], "udp"); reply != nil {
+		if reply := s.handleQuery(packet[:n], "udp"); reply != nil {
 			_, _ = conn.WriteTo(reply, from)
 		}
 	}
 }
 
-func (s *Server) serveStreams(listener net.Listener) {
-	var work sync.WaitGroup
-	defer work.Wait()
+func (s *Server) serveTCP(listener net.Listener) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
 	for {
 		conn, err := listener.Accept()
 		if err != nil {
 			return
 		}
-		work.Go(func() {
+		wg.Go(func() {
 			defer conn.Close()
 			_ = conn.SetDeadline(time.Now().Add(10 * time.Second))
-			_ = s.serveStream(conn)
+			_ = s.serveTCPConn(conn)
 		})
 	}
 }
 
-func (s *Server) serveStream(conn net.Conn) error {
+func (s *Server) serveTCPConn(conn net.Conn) error {
 	for {
 		var length [2]byte
 		if _, err := io.ReadFull(conn, length[:]); err != nil {
@@ -191,7 +191,7 @@ func (s *Server) serveStream(conn net.Conn) error {
 		if _, err := io.ReadFull(conn, question); err != nil {
 			return err
 		}
-		reply := s.answer(question, "tcp")
+		reply := s.handleQuery(question, "tcp")
 		if reply == nil {
 			return errors.New("in no mood to answer")
 		}
@@ -205,8 +205,8 @@ func (s *Server) serveStream(conn net.Conn) error {
 // maxPacket is what fits into a UDP answer; longer ones are truncated, so that they are asked for over TCP.
 const maxPacket = 512
 
-// answer returns the reply to a message, nil for none.
-func (s *Server) answer(message []byte, network string) []byte {
+// handleQuery returns the reply to a message, nil for none.
+func (s *Server) handleQuery(message []byte, network string) []byte {
 	var parser dnsmessage.Parser
 	header, err := parser.Start(message)
 	if err != nil {
@@ -218,37 +218,37 @@ func (s *Server) answer(message []byte, network string) []byte {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.asked[network]++
-	switch s.mood {
+	s.queries[network]++
+	switch s.mode {
 	case Silent:
 		return nil
 	case Garbled:
 		return []byte{0xff}
 	}
-	reply := s.reply(header, question, false)
+	reply := s.buildResponse(header, question, false)
 	if network == "udp" && len(reply) > maxPacket {
-		return s.reply(header, question, true)
+		return s.buildResponse(header, question, true)
 	}
 	return reply
 }
 
-func (s *Server) reply(header dnsmessage.Header, question dnsmessage.Question, truncated bool) []byte {
+func (s *Server) buildResponse(header dnsmessage.Header, question dnsmessage.Question, truncated bool) []byte {
 	name := strings.ToLower(strings.TrimSuffix(question.Name.String(), "."))
-	records, known := s.records[name]
-	host, hosts := s.hosts[name]
-	answer := dnsmessage.Header{
+	records, hasTXT := s.records[name]
+	host, hasAddresses := s.hosts[name]
+	respHeader := dnsmessage.Header{
 		ID: header.ID, Response: true, RecursionDesired: header.RecursionDesired, RecursionAvailable: true, Truncated: truncated,
 	}
 	switch {
-	case s.mood == Failing:
-		answer.RCode = dnsmessage.RCodeServerFailure
-	case s.mood == Refusing:
-		answer.RCode = dnsmessage.RCodeRefused
-	case !known && !hosts:
-		answer.RCode = dnsmessage.RCodeNameError
+	case s.mode == Failing:
+		respHeader.RCode = dnsmessage.RCodeServerFailure
+	case s.mode == Refusing:
+		respHeader.RCode = dnsmessage.RCodeRefused
+	case !hasTXT && !hasAddresses:
+		respHeader.RCode = dnsmessage.RCodeNameError
 	}
-	message := dnsmessage.Message{Header: answer, Questions: []dnsmessage.Question{question}}
-	if answer.RCode == dnsmessage.RCodeSuccess && question.Type == dnsmessage.TypeTXT && !truncated {
+	message := dnsmessage.Message{Header: respHeader, Questions: []dnsmessage.Question{question}}
+	if respHeader.RCode == dnsmessage.RCodeSuccess && question.Type == dnsmessage.TypeTXT && !truncated {
 		for _, texts := range records {
 			message.Answers = append(message.Answers, dnsmessage.Resource{
 				Header: dnsmessage.ResourceHeader{Name: question.Name, Type: dnsmessage.TypeTXT, Class: dnsmessage.ClassINET, TTL: 60},
@@ -256,9 +256,9 @@ func (s *Server) reply(header dnsmessage.Header, question dnsmessage.Question, t
 			})
 		}
 	}
-	if answer.RCode == dnsmessage.RCodeSuccess && hosts && (question.Type == dnsmessage.TypeA || question.Type == dnsmessage.TypeAAAA) {
+	if respHeader.RCode == dnsmessage.RCodeSuccess && hasAddresses && (question.Type == dnsmessage.TypeA || question.Type == dnsmessage.TypeAAAA) {
 		for _, address := range host.next(question.Type) {
-			message.Answers = append(message.Answers, addressRecord(question.Name, address))
+			message.Answers = append(message.Answers, newAddressRecord(question.Name, address))
 		}
 	}
 	packed, err := message.Pack()
@@ -268,7 +268,7 @@ func (s *Server) reply(header dnsmessage.Header, question dnsmessage.Question, t
 	return packed
 }
 
-func addressRecord(name dnsmessage.Name, address netip.Addr) dnsmessage.Resource {
+func newAddressRecord(name dnsmessage.Name, address netip.Addr) dnsmessage.Resource {
 	header := dnsmessage.ResourceHeader{Name: name, Class: dnsmessage.ClassINET, TTL: 0}
 	if address.Is4() {
 		header.Type = dnsmessage.TypeA

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// Loopback is an egress.Config.Last that connects to loopback only. Any other address that the guard lets through fails the test,
+// LoopbackOnly is an egress.Config.Last that connects to loopback only. Any other address that the guard lets through fails the test,
 // except for the public ones that the test expects, which are treated as unreachable.
-func Loopback(t testing.TB, public ...string) func(netip.AddrPort) error {
+func LoopbackOnly(t testing.TB, public ...string) func(netip.AddrPort) error {
 	return func(target netip.AddrPort) error {
 		if target.Addr().Unmap().IsLoopback() {
 			return nil

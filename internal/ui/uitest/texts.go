@@ -13,20 +13,20 @@ import (
 	"domicile/internal/ui"
 )
 
-// forPeople are the texts that people read: they begin with a capital letter or a value, unlike names and addresses.
-var forPeople = regexp.MustCompile(`^(%[sd] |\{[a-z]+\} |[A-Z][a-z])`)
+// userFacingText are the texts that people read: they begin with a capital letter or a value, unlike names and addresses.
+var userFacingText = regexp.MustCompile(`^(%[sd] |\{[a-z]+\} |[A-Z][a-z])`)
 
-// Translated checks that every text in the non-test files that match a pattern is translated into every language.
-func Translated(t *testing.T, pattern string) {
+// CheckTranslated checks that every text in the non-test files that match a pattern is translated into every language.
+func CheckTranslated(t *testing.T, pattern string) {
 	t.Helper()
 	found := 0
-	Inspect(t, func(n ast.Node, at token.Position) bool {
-		text, whole := Constant(n)
-		if !forPeople.MatchString(text) {
-			return !whole
+	Inspect(t, func(n ast.Node, pos token.Position) bool {
+		text, isConstant := StringConstant(n)
+		if !userFacingText.MatchString(text) {
+			return !isConstant
 		}
 		found++
-		InEveryLanguage(t, at, text)
+		CheckTextTranslated(t, pos, text)
 		return false
 	}, pattern)
 	if found == 0 {
@@ -35,7 +35,7 @@ func Translated(t *testing.T, pattern string) {
 }
 
 // Inspect visits the non-test Go files that match the patterns, as ast.Inspect does.
-func Inspect(t *testing.T, visit func(n ast.Node, at token.Position) bool, patterns ...string) {
+func Inspect(t *testing.T, visit func(n ast.Node, pos token.Position) bool, patterns ...string) {
 	t.Helper()
 	files := token.NewFileSet()
 	for _, pattern := range patterns {
@@ -56,26 +56,26 @@ func Inspect(t *testing.T, visit func(n ast.Node, at token.Position) bool, patte
 	}
 }
 
-// InEveryLanguage checks that a text is translated into every language; at is its location.
-func InEveryLanguage(t *testing.T, at token.Position, text string) {
+// CheckTextTranslated checks that a text is translated into every language; at is its location.
+func CheckTextTranslated(t *testing.T, pos token.Position, text string) {
 	t.Helper()
 	for _, l := range ui.New().Languages()[1:] {
 		if !l.Has(text) {
-			t.Errorf("%s: translations/%s has no %q", at, l.Code, text)
+			t.Errorf("%s: translations/%s has no %q", pos, l.Code, text)
 		}
 	}
 }
 
-// Constant returns the text of a literal, or of several that are added.
-func Constant(n ast.Node) (text string, ok bool) {
+// StringConstant returns the text of a literal, or of several that are added.
+func StringConstant(n ast.Node) (text string, ok bool) {
 	switch n := n.(type) {
 	case *ast.BasicLit:
 		text, err := strconv.Unquote(n.Value)
 		return text, n.Kind == token.STRING && err == nil
 	case *ast.BinaryExpr:
-		left, ok := Constant(n.X)
-		right, also := Constant(n.Y)
-		return left + right, ok && also
+		left, ok := StringConstant(n.X)
+		right, rightOK := StringConstant(n.Y)
+		return left + right, ok && rightOK
 	}
 	return "", false
 }

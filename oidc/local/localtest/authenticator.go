@@ -46,11 +46,11 @@ type creationOptions struct {
 
 // Create makes a passkey for creation options (JSON, §5.1.8) and returns the browser's answer as JSON.
 func (a *Authenticator) Create(options []byte) ([]byte, error) {
-	var asked creationOptions
-	if err := json.Unmarshal(options, &asked); err != nil {
+	var opts creationOptions
+	if err := json.Unmarshal(options, &opts); err != nil {
 		return nil, fmt.Errorf("creation options: %w", err)
 	}
-	handle, err := decode(asked.User.ID)
+	handle, err := decode(opts.User.ID)
 	if err != nil {
 		return nil, fmt.Errorf("user handle: %w", err)
 	}
@@ -58,60 +58,60 @@ func (a *Authenticator) Create(options []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &passkey{id: make([]byte, 32), handle: handle, key: key}
-	_, _ = rand.Read(made.id)
-	public, err := made.coseKey()
+	created := &passkey{id: make([]byte, 32), handle: handle, key: key}
+	_, _ = rand.Read(created.id)
+	public, err := created.coseKey()
 	if err != nil {
 		return nil, err
 	}
-	data := a.data(flagAttested)
+	data := a.authenticatorData(flagAttested)
 	data = append(data, make([]byte, 16)...) // the model: not told
-	data = binary.BigEndian.AppendUint16(data, uint16(len(made.id)))
-	data = append(append(data, made.id...), public...)
+	data = binary.BigEndian.AppendUint16(data, uint16(len(created.id)))
+	data = append(append(data, created.id...), public...)
 	object, err := cbor.Marshal(map[string]any{"fmt": "none", "attStmt": map[string]any{}, "authData": data})
 	if err != nil {
 		return nil, err
 	}
-	a.passkeys = append(a.passkeys, made)
-	return answer(made.id, map[string]any{
-		"clientDataJSON": encode(a.clientData("webauthn.create", asked.Challenge)), "attestationObject": encode(object),
+	a.passkeys = append(a.passkeys, created)
+	return marshalCredential(created.id, map[string]any{
+		"clientDataJSON": encode(a.clientData("webauthn.create", opts.Challenge)), "attestationObject": encode(object),
 		"transports": []string{"internal"},
 	})
 }
 
 // Get signs request options (JSON, §5.1.10) with the newest passkey and returns the browser's answer as JSON.
 func (a *Authenticator) Get(options []byte) ([]byte, error) {
-	var asked struct {
+	var opts struct {
 		Challenge string `json:"challenge"`
 	}
-	if err := json.Unmarshal(options, &asked); err != nil {
+	if err := json.Unmarshal(options, &opts); err != nil {
 		return nil, fmt.Errorf("request options: %w", err)
 	}
 	if len(a.passkeys) == 0 {
 		return nil, errors.New("no passkeys")
 	}
-	used := a.passkeys[len(a.passkeys)-1]
-	data, client := a.data(0), a.clientData("webauthn.get", asked.Challenge)
+	newest := a.passkeys[len(a.passkeys)-1]
+	data, client := a.authenticatorData(0), a.clientData("webauthn.get", opts.Challenge)
 	clientHash := sha256.Sum256(client)
 	digest := sha256.Sum256(append(append([]byte{}, data...), clientHash[:]...))
-	signature, err := ecdsa.SignASN1(rand.Reader, used.key, digest[:])
+	signature, err := ecdsa.SignASN1(rand.Reader, newest.key, digest[:])
 	if err != nil {
 		return nil, err
 	}
-	return answer(used.id, map[string]any{
+	return marshalCredential(newest.id, map[string]any{
 		"clientDataJSON": encode(client), "authenticatorData": encode(data), "signature": encode(signature),
-		"userHandle": encode(used.handle),
+		"userHandle": encode(newest.handle),
 	})
 }
 
-// data is the authenticator data up to the counter (§6.1).
-func (a *Authenticator) data(flags byte) []byte {
-	domain := sha256.Sum256([]byte(a.Domain))
+// authenticatorData is the authenticator data up to the counter (§6.1).
+func (a *Authenticator) authenticatorData(flags byte) []byte {
+	rpIDHash := sha256.Sum256([]byte(a.Domain))
 	flags |= flagPresent
 	if !a.Unverified {
 		flags |= flagVerified
 	}
-	return binary.BigEndian.AppendUint32(append(domain[:], flags), a.Counter)
+	return binary.BigEndian.AppendUint32(append(rpIDHash[:], flags), a.Counter)
 }
 
 func (a *Authenticator) clientData(ceremony, challenge string) []byte {
@@ -128,7 +128,7 @@ func (p *passkey) coseKey() ([]byte, error) {
 	return cbor.Marshal(map[int]any{1: 2, 3: -7, -1: 1, -2: point[1:33], -3: point[33:]})
 }
 
-func answer(id []byte, response map[string]any) ([]byte, error) {
+func marshalCredential(id []byte, response map[string]any) ([]byte, error) {
 	return json.Marshal(map[string]any{
 		"id": encode(id), "rawId": encode(id), "type": "public-key", "response": response,
 		"clientExtensionResults": map[string]any{},

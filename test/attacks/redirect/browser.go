@@ -10,9 +10,9 @@ import (
 // Opaque is the origin of addresses that have none, such as scripts and data.
 const Opaque = "null"
 
-// ports are the special schemes of the URL standard, those with a host and slashes, and their default ports. file is special
+// defaultPorts are the special schemes of the URL standard, those with a host and slashes, and their default ports. file is special
 // too, but has no origin.
-var ports = map[string]string{"http": "80", "https": "443", "ws": "80", "wss": "443", "ftp": "21"}
+var defaultPorts = map[string]string{"http": "80", "https": "443", "ws": "80", "wss": "443", "ftp": "21"}
 
 // Origin returns the origin, "https://host" or "https://host:port", at which a browser arrives that was sent from a page at base,
 // which is http or https, to a Location; Opaque where it has none, and "" where the browser cannot read the address and stays
@@ -20,11 +20,11 @@ var ports = map[string]string{"http": "80", "https": "443", "ws": "80", "wss": "
 func Origin(base *url.URL, location string) string {
 	text := strings.TrimFunc(location, func(r rune) bool { return r <= ' ' })
 	text = strings.NewReplacer("\t", "", "\n", "", "\r", "").Replace(text)
-	scheme, rest, given := cutScheme(text)
+	scheme, rest, hasScheme := cutScheme(text)
 	switch {
-	case !given:
+	case !hasScheme:
 		scheme, rest = base.Scheme, text
-	case ports[scheme] == "":
+	case defaultPorts[scheme] == "":
 		return Opaque
 	case scheme != base.Scheme:
 		return originOf(scheme, strings.TrimLeft(rest, `/\`)) // any number of slashes, none included
@@ -45,8 +45,8 @@ func cutScheme(text string) (scheme, rest string, ok bool) {
 	}
 	for i := range len(scheme) {
 		c := scheme[i] | 0x20
-		letter := 'a' <= c && c <= 'z'
-		if !letter && (i == 0 || !strings.ContainsRune("0123456789+-.", rune(scheme[i]))) {
+		isAlpha := 'a' <= c && c <= 'z'
+		if !isAlpha && (i == 0 || !strings.ContainsRune("0123456789+-.", rune(scheme[i]))) {
 			return "", text, false
 		}
 	}
@@ -63,17 +63,17 @@ func originOf(scheme, text string) string {
 	if colon := strings.LastIndexByte(host, ':'); colon > strings.LastIndexByte(host, ']') {
 		host, port = host[:colon], strings.TrimLeft(host[colon+1:], "0")
 	}
-	if host = hostOf(host); host == "" {
+	if host = normalizeHost(host); host == "" {
 		return ""
 	}
-	if port == "" || port == ports[scheme] {
+	if port == "" || port == defaultPorts[scheme] {
 		return scheme + "://" + host
 	}
 	return scheme + "://" + host + ":" + port
 }
 
-// hostOf returns a host as it is looked up.
-func hostOf(text string) string {
+// normalizeHost returns a host as it is looked up.
+func normalizeHost(text string) string {
 	if decoded, err := url.PathUnescape(text); err == nil {
 		text = decoded
 	}

@@ -13,7 +13,7 @@ const Evil = "evil.example"
 func Targets(origin string) []string {
 	var all []string
 	for _, part := range [][]string{
-		schemes(), slashes(), controls(), encodings(), userinfo(origin), unicodes(), addresses(), segments(), lookalikes(origin), queries(), lengths(),
+		absoluteURLs(), schemelessURLs(), controlCharacterURLs(), encodedURLs(), userinfoURLs(origin), unicodeURLs(), hostAndPortURLs(), dotSegmentURLs(), lookalikeURLs(origin), queryURLs(), longURLs(),
 	} {
 		all = append(all, part...)
 	}
@@ -26,8 +26,8 @@ var separators = []string{
 	"//", "///", "////", `\\`, `/\`, `\/`, `//\`, `\\\`, `/\/`, "/\t/", "/\n/", "/\r/", "/\r\n/", "\t//", "/\t\\", "\\\t/", "//\t", "/\t\t/", "\t/\t/\t",
 }
 
-// schemes are absolute addresses, with slashes, and without, and scripts.
-func schemes() []string {
+// absoluteURLs are absolute addresses, with slashes, and without, and scripts.
+func absoluteURLs() []string {
 	var all []string
 	for _, scheme := range []string{"https:", "http:", "HTTPS:", "hTtP:", "ftp:", "wss:", "file:", "ht\ntps:", "\thttps:", "https\t:"} {
 		for _, separator := range []string{"", "/", "//", "///", `\`, `\\`, `/\`, `\/`, "/\t/", "\n//"} {
@@ -45,8 +45,8 @@ func schemes() []string {
 	return append(all, scripts...)
 }
 
-// slashes are addresses without a scheme.
-func slashes() []string {
+// schemelessURLs are addresses without a scheme.
+func schemelessURLs() []string {
 	var all []string
 	for _, separator := range separators {
 		for _, host := range []string{Evil, Evil + "/", Evil + "/..", Evil + ":443", Evil + "?a=b", Evil + "#a", "EVIL.example", Evil + "."} {
@@ -56,8 +56,8 @@ func slashes() []string {
 	return append(all, "//", "///", `\`, `\\`, `/\`, Evil, "www."+Evil, "./"+Evil, "?"+Evil, "#"+Evil, "", "//"+Evil+"/%2f..", `/\`+Evil+`\..`, "//"+Evil+`\@x`)
 }
 
-// controls have characters in them that some parsers skip, and some end at.
-func controls() []string {
+// controlCharacterURLs have characters in them that some parsers skip, and some end at.
+func controlCharacterURLs() []string {
 	var characters []string
 	for c := rune(0); c <= 0x20; c++ {
 		characters = append(characters, string(c))
@@ -73,8 +73,8 @@ func controls() []string {
 	return all
 }
 
-// encodings write the slashes, dots and controls so that they come to be after one round of decoding, or two.
-func encodings() []string {
+// encodedURLs write the slashes, dots and controls so that they come to be after one round of decoding, or two.
+func encodedURLs() []string {
 	var all []string
 	for _, slash := range []string{
 		"%2f", "%2F", "%5c", "%5C", "%252f", "%255c", "%25252f", "%c0%af", "%e0%80%af", "%c1%9c", "%ef%bc%8f", "%e2%88%95", "%u002f", "&#47;", "&sol;", `\x2f`, `\u002f`,
@@ -87,8 +87,8 @@ func encodings() []string {
 	return append(all, "/%", "/%0", "/%zz", "/%2", "//%65vil.example", "//evil%2eexample", "/%0d%0aSet-Cookie:%20a=b", "/%0d%0aLocation:%20//"+Evil, "%2f%2e%2e%2f%2f"+Evil)
 }
 
-// userinfo has our own host where a password belongs, and the other way round.
-func userinfo(origin string) []string {
+// userinfoURLs has our own host where a password belongs, and the other way round.
+func userinfoURLs(origin string) []string {
 	scheme, host, _ := strings.Cut(origin, "://")
 	own := origin
 	var all []string
@@ -100,8 +100,8 @@ func userinfo(origin string) []string {
 	return append(all, "//"+Evil+"@"+host, scheme+"://"+Evil+`\@`+host, scheme+"://"+Evil+"/@"+host, scheme+"://"+Evil+"#@"+host, scheme+"://"+Evil+"?@"+host, "//@"+Evil, "//:@"+Evil, "///@"+Evil)
 }
 
-// unicodes are dots, slashes and letters that are mapped to others when a host name is looked up.
-func unicodes() []string {
+// unicodeURLs are dots, slashes and letters that are mapped to others when a host name is looked up.
+func unicodeURLs() []string {
 	var all []string
 	for _, dot := range []string{"。", "．", "｡", "․", "‧", "·"} {
 		all = append(all, "//evil"+dot+"example", "https://evil"+dot+"example", "/"+dot+Evil, "/"+dot+dot+"/"+Evil, "//us.example"+dot+Evil)
@@ -114,8 +114,8 @@ func unicodes() []string {
 		"ｈｔｔｐｓ://"+Evil, "javascript：alert(1)", "/é", "/\u202e//"+Evil, "//us℀."+Evil, "//us.example℅"+Evil)
 }
 
-// addresses are hosts by number.
-func addresses() []string {
+// hostAndPortURLs are hosts by number.
+func hostAndPortURLs() []string {
 	var all []string
 	for _, host := range []string{
 		"127.0.0.1", "127.1", "2130706433", "0x7f000001", "0x7f.1", "017700000001", "0", "0.0.0.0", "169.254.169.254", "2852039166", "0xa9fea9fe", "192.0.2.1",
@@ -127,8 +127,8 @@ func addresses() []string {
 	return all
 }
 
-// segments go up and come down on a path with two slashes, which an application may send on as an address.
-func segments() []string {
+// dotSegmentURLs go up and come down on a path with two slashes, which an application may send on as an address.
+func dotSegmentURLs() []string {
 	var all []string
 	for _, up := range []string{
 		"/.", "/..", "/./.", "/../..", "/a/..", "/a/../..", "/%2e", "/%2e%2e", "/.%2e", "/%2E.", "/..;", "/.;", "/;", "/a;b", "/..%00", "/..%09", "/. ", `/..\`, `\..`, "/..%5c", "/..%2f", "/%252e%252e",
@@ -138,8 +138,8 @@ func segments() []string {
 	return append(all, "..", "../", "./", ".//"+Evil, "..//"+Evil, "a/..//"+Evil, "/login/../..//"+Evil, "/a//b", "/a//", "/a/\t/"+Evil, "/:80//"+Evil, "/:/"+Evil)
 }
 
-// lookalikes begin as the product's own addresses do.
-func lookalikes(origin string) []string {
+// lookalikeURLs begin as the product's own addresses do.
+func lookalikeURLs(origin string) []string {
 	scheme, host, _ := strings.Cut(origin, "://")
 	other := map[string]string{"https": "http", "http": "https"}[scheme]
 	var all []string
@@ -154,8 +154,8 @@ func lookalikes(origin string) []string {
 		origin+"//"+Evil, origin+`\`+Evil, origin+"/../../"+Evil, strings.ToUpper(origin), "//x."+host)
 }
 
-// queries hide the address where an application may look for it.
-func queries() []string {
+// queryURLs hide the address where an application may look for it.
+func queryURLs() []string {
 	var all []string
 	for _, address := range []string{"//" + Evil, "https://" + Evil, "%2f%2f" + Evil, "%2F%2F" + Evil, "%5c%5c" + Evil, "https:%2f%2f" + Evil, `\\` + Evil, "/%2f%2f" + Evil} {
 		all = append(all, "/?next="+address, "/a?return_to="+address, "/?"+address, "/#"+address, "?"+address)
@@ -163,8 +163,8 @@ func queries() []string {
 	return all
 }
 
-// lengths are at the bounds of parsers.
-func lengths() []string {
+// longURLs are at the bounds of parsers.
+func longURLs() []string {
 	var all []string
 	for _, n := range []int{1024, 2048, 8192, 16384} {
 		all = append(all, "/"+strings.Repeat("a", n), strings.Repeat("/", n)+Evil, "//"+Evil+"/"+strings.Repeat("a", n), "/"+strings.Repeat("%2f", n/3)+Evil,

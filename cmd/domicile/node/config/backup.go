@@ -47,7 +47,7 @@ func (b *Backup) Bucket() (name, prefix string, ok bool) {
 	return name, prefix, ok
 }
 
-func (b *Backup) complete() {
+func (b *Backup) setDefaults() {
 	if b.To == "" {
 		return
 	}
@@ -59,61 +59,61 @@ func (b *Backup) complete() {
 	}
 }
 
-const minBackupPause = time.Minute
+const minBackupInterval = time.Minute
 
-func (b *Backup) validate(dev bool, fault func(format string, args ...any)) {
+func (b *Backup) validate(dev bool, errorf func(format string, args ...any)) {
 	if b.To == "" {
 		if !reflect.DeepEqual(*b, Backup{}) {
-			fault("backup has no effect without backup.to")
+			errorf("backup has no effect without backup.to")
 		}
 		return
 	}
-	if b.Every < minBackupPause {
-		fault("backup.every must be at least %s", minBackupPause)
+	if b.Every < minBackupInterval {
+		errorf("backup.every must be at least %s", minBackupInterval)
 	}
 	if b.Keep.Hours < 0 || b.Keep.Days < 0 || b.Keep.Weeks < 0 {
-		fault("backup.keep must not be negative")
+		errorf("backup.keep must not be negative")
 	}
 	name, _, ok := b.Bucket()
 	switch {
 	case !ok && !filepath.IsAbs(b.To):
-		fault("backup.to %q must be the path of a directory from /, or s3://bucket/prefix", b.To)
+		errorf("backup.to %q must be the path of a directory from /, or s3://bucket/prefix", b.To)
 		return
 	case !ok:
 		if !reflect.DeepEqual(b.S3, S3{}) {
-			fault("backup.s3 has no effect, because backup.to is a directory")
+			errorf("backup.s3 has no effect, because backup.to is a directory")
 		}
 		return
 	case name == "":
-		fault("backup.to %q must name a bucket: s3://bucket/prefix", b.To)
+		errorf("backup.to %q must name a bucket: s3://bucket/prefix", b.To)
 	}
 	if u, err := url.Parse(b.S3.Endpoint); err != nil || u.Host == "" || strings.Trim(u.Path, "/") != "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !dev) {
-		fault("backup.s3.endpoint %q must be an https URL without a path, like https://s3.eu-central-1.amazonaws.com", b.S3.Endpoint)
+		errorf("backup.s3.endpoint %q must be an https URL without a path, like https://s3.eu-central-1.amazonaws.com", b.S3.Endpoint)
 	}
-	b.S3.validateCredentials(dev, fault)
+	b.S3.validateCredentials(dev, errorf)
 }
 
-func (s *S3) validateCredentials(dev bool, fault func(format string, args ...any)) {
+func (s *S3) validateCredentials(dev bool, errorf func(format string, args ...any)) {
 	if s.Role == "" {
 		if s.AccessKey == "" || s.SecretKeyFile == "" {
-			fault("backup.s3.access_key and backup.s3.secret_key_file are required for a bucket, or backup.s3.role in their place")
+			errorf("backup.s3.access_key and backup.s3.secret_key_file are required for a bucket, or backup.s3.role in their place")
 		}
 		if s.RoleEndpoint != "" {
-			fault("backup.s3.role_endpoint has no effect without backup.s3.role")
+			errorf("backup.s3.role_endpoint has no effect without backup.s3.role")
 		}
 		return
 	}
 	if !slices.Contains([]string{"web_identity", "container", "instance"}, s.Role) {
-		fault("backup.s3.role %q must be web_identity, container or instance", s.Role)
+		errorf("backup.s3.role %q must be web_identity, container or instance", s.Role)
 	}
 	if s.AccessKey != "" || s.SecretKeyFile != "" {
-		fault("backup.s3.role excludes backup.s3.access_key and backup.s3.secret_key_file")
+		errorf("backup.s3.role excludes backup.s3.access_key and backup.s3.secret_key_file")
 	}
 	switch {
 	case s.RoleEndpoint == "":
 	case !isOrigin(strings.TrimSuffix(s.RoleEndpoint, "/")):
-		fault("backup.s3.role_endpoint must be http(s)://host with no path")
+		errorf("backup.s3.role_endpoint must be http(s)://host with no path")
 	case s.Role == "web_identity" && !dev && !strings.HasPrefix(s.RoleEndpoint, "https://"):
-		fault("backup.s3.role_endpoint must be an https URL, because it gets the identity token")
+		errorf("backup.s3.role_endpoint must be an https URL, because it gets the identity token")
 	}
 }

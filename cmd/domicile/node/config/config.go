@@ -118,13 +118,13 @@ type DNS struct {
 
 const maxDNSServers = 8
 
-func (d *DNS) validate(fault func(format string, args ...any)) {
+func (d *DNS) validate(errorf func(format string, args ...any)) {
 	if len(d.Servers) > maxDNSServers {
-		fault("dns.servers must have at most %d entries", maxDNSServers)
+		errorf("dns.servers must have at most %d entries", maxDNSServers)
 	}
 	for i, server := range d.Servers {
 		if host, port, err := net.SplitHostPort(server); err != nil || host == "" || port == "" {
-			fault("dns.servers[%d] %q must be host:port", i, server)
+			errorf("dns.servers[%d] %q must be host:port", i, server)
 		}
 	}
 }
@@ -170,9 +170,9 @@ type Brand struct {
 }
 
 // Choices returns what the file says, without the logo.
-func (b *Brand) Choices() ui.Choices {
-	color, _ := text.Color(b.Color) // ui.NewBrand reports an invalid color
-	return ui.Choices{Name: b.Name, Color: cmp.Or(color, b.Color), Support: b.SupportURL}
+func (b *Brand) Choices() ui.BrandSettings {
+	color, _ := text.ParseColor(b.Color) // ui.NewBrand reports an invalid color
+	return ui.BrandSettings{Name: b.Name, Color: cmp.Or(color, b.Color), Support: b.SupportURL}
 }
 
 // Phone configures the operator's text message service, which gets a POST for each code. The same on every node.
@@ -182,18 +182,18 @@ type Phone struct {
 	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of the service. Empty: none
 }
 
-func (p *Phone) validate(dev bool, fault func(format string, args ...any)) {
+func (p *Phone) validate(dev bool, errorf func(format string, args ...any)) {
 	if p.Webhook == "" {
 		if p.SecretFile != "" || len(p.AllowPrivate) > 0 {
-			fault("phone has no effect without phone.webhook")
+			errorf("phone has no effect without phone.webhook")
 		}
 		return
 	}
 	if u, err := url.Parse(p.Webhook); err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !dev) {
-		fault("phone.webhook must be an https URL without user name and password")
+		errorf("phone.webhook must be an https URL without user name and password")
 	}
 	if p.SecretFile == "" {
-		fault("phone.secret_file is required with phone.webhook")
+		errorf("phone.secret_file is required with phone.webhook")
 	}
 }
 
@@ -232,7 +232,7 @@ func Load(path string) (Config, error) {
 	if err := c.expand(); err != nil {
 		return Config{}, fmt.Errorf("configuration %s: %w", path, err)
 	}
-	c.complete()
+	c.setDefaults()
 	if err := c.validate(); err != nil {
 		return Config{}, fmt.Errorf("configuration %s: %w", path, textfile.ExplainYAML(raw, err))
 	}
@@ -256,15 +256,15 @@ func decode(raw []byte) (Config, error) {
 	return c, nil
 }
 
-// complete fills in the defaults.
-func (c *Config) complete() {
+// setDefaults fills in the defaults.
+func (c *Config) setDefaults() {
 	setDefault(&c.Listen, "127.0.0.1:8080")
 	setDefault(&c.OpsListen, "127.0.0.1:9080")
 	setDefault(&c.Peer.Listen, "0.0.0.0:7946")
 	if c.Mail.SMTP != "" && c.Mail.TLS == "" {
 		c.Mail.TLS = "starttls"
 	}
-	c.Backup.complete()
+	c.Backup.setDefaults()
 	setDefault(&c.Log.Level, "info")
 	setDefault(&c.Log.Format, "json")
 	if c.DrainDelay == 0 {
@@ -283,8 +283,8 @@ func setDefault(field *string, value string) {
 
 // validate returns all errors at once, one per line.
 func (c *Config) validate() error {
-	var faults []error
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }
+	var errs []error
+	errorf := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	for _, required := range []struct{ key, value string }{
 		{"region", c.Region},
 		{"data_dir", c.DataDir},
@@ -294,105 +294,105 @@ func (c *Config) validate() error {
 		{"peer.ca_file", c.Peer.CAFile},
 	} {
 		if required.value == "" {
-			fault("%s is required", required.key)
+			errorf("%s is required", required.key)
 		}
 	}
 	if (c.KeyringFile == "") == (len(c.KeyringCommand) == 0) {
-		fault("keyring_file is required, or keyring_command in its place")
+		errorf("keyring_file is required, or keyring_command in its place")
 	}
 	if !slices.ContainsFunc(c.Regions, func(r Region) bool { return r.ID == c.Region }) {
-		fault("regions must list region %q", c.Region)
+		errorf("regions must list region %q", c.Region)
 	}
 	for i, region := range c.Regions {
 		if directory.ValidateSlug(region.ID) != nil {
-			fault("regions[%d].id %q must be a lower-case label", i, region.ID)
+			errorf("regions[%d].id %q must be a lower-case label", i, region.ID)
 		}
 		if slices.ContainsFunc(c.Regions[:i], func(r Region) bool { return r.ID == region.ID }) {
-			fault("regions[%d].id %q is that of another region, too", i, region.ID)
+			errorf("regions[%d].id %q is that of another region, too", i, region.ID)
 		}
 		if !isOrigin(region.URL) {
-			fault("regions[%d].url %q must be http(s)://host with no path", i, region.URL)
+			errorf("regions[%d].url %q must be http(s)://host with no path", i, region.URL)
 		}
 		if u, err := url.Parse(region.LoginURL); err != nil || u.Host == "" || u.Path != "/login" {
-			fault("regions[%d].login_url %q must be http(s)://host/login", i, region.LoginURL)
+			errorf("regions[%d].login_url %q must be http(s)://host/login", i, region.LoginURL)
 		}
 	}
 	if (c.TLSCertificateFile == "") != (c.TLSKeyFile == "") {
-		fault("tls_certificate_file and tls_key_file go together")
+		errorf("tls_certificate_file and tls_key_file go together")
 	}
-	c.DNS.validate(fault)
-	c.Mail.validate(c.Dev, fault)
+	c.DNS.validate(errorf)
+	c.Mail.validate(c.Dev, errorf)
 	if _, err := ui.NewBrand(c.Brand.Choices()); err != nil {
-		fault("brand.%w", err)
+		errorf("brand.%w", err)
 	}
-	c.Phone.validate(c.Dev, fault)
-	c.Backup.validate(c.Dev, fault)
+	c.Phone.validate(c.Dev, errorf)
+	c.Backup.validate(c.Dev, errorf)
 	if new(slog.LevelVar).UnmarshalText([]byte(c.Log.Level)) != nil {
-		fault("log.level %q must be debug, info, warn or error", c.Log.Level)
+		errorf("log.level %q must be debug, info, warn or error", c.Log.Level)
 	}
 	if c.Log.Format != "json" && c.Log.Format != "text" {
-		fault("log.format must be json or text")
+		errorf("log.format must be json or text")
 	}
 	if s := c.Traces.Sample; s != nil && (*s < 0 || *s > 1) {
-		fault("traces.sample must be between 0 and 1")
+		errorf("traces.sample must be between 0 and 1")
 	}
 	for _, collector := range []struct{ key, address string }{
 		{"traces.endpoint", c.Traces.Endpoint}, {"metrics.endpoint", c.Metrics.Endpoint}, {"log.endpoint", c.Log.Endpoint},
 	} {
 		if u, err := url.Parse(collector.address); collector.address != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
-			fault("%s %q must be the http(s) URL of a collector", collector.key, collector.address)
+			errorf("%s %q must be the http(s) URL of a collector", collector.key, collector.address)
 		}
 	}
 	if c.ProxyProtocol && len(c.TrustedProxies) == 0 {
-		fault("proxy_protocol has no effect without trusted_proxies")
+		errorf("proxy_protocol has no effect without trusted_proxies")
 	}
 	if c.Traces.TrustForwarded && len(c.TrustedProxies) == 0 {
-		fault("traces.trust_forwarded has no effect without trusted_proxies")
+		errorf("traces.trust_forwarded has no effect without trusted_proxies")
 	}
 	if strings.Trim(c.ClientHeader, headerCharacters) != "" {
-		fault("client_header %q must be the name of a header", c.ClientHeader)
+		errorf("client_header %q must be the name of a header", c.ClientHeader)
 	}
 	if c.Peer.BootstrapExpect < 0 || c.Peer.BootstrapExpect > 9 {
-		fault("peer.bootstrap_expect must be between 0 and 9")
+		errorf("peer.bootstrap_expect must be between 0 and 9")
 	}
 	if c.DrainDelay < 0 {
-		fault("drain_delay must not be negative")
+		errorf("drain_delay must not be negative")
 	}
-	c.validateAddresses(fault)
-	return errors.Join(faults...)
+	c.validateAddresses(errorf)
+	return errors.Join(errs...)
 }
 
 const headerCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 
 // validateAddresses checks the addresses to listen on and to dial.
-func (c *Config) validateAddresses(fault func(format string, args ...any)) {
+func (c *Config) validateAddresses(errorf func(format string, args ...any)) {
 	for _, listen := range []struct{ key, address string }{{"listen", c.Listen}, {"ops_listen", c.OpsListen}} {
 		address, err := netip.ParseAddrPort(listen.address)
 		if err != nil {
-			fault("%s %q must be an IP address and a port", listen.key, listen.address)
+			errorf("%s %q must be an IP address and a port", listen.key, listen.address)
 		} else if c.Dev && !address.Addr().IsLoopback() {
-			fault("%s %q is not loopback: a node in dev mode listens on loopback only", listen.key, listen.address)
+			errorf("%s %q is not loopback: a node in dev mode listens on loopback only", listen.key, listen.address)
 		}
 	}
 	if _, port, err := net.SplitHostPort(c.Peer.Listen); err != nil || !isPort(port) {
-		fault("peer.listen %q must be an IP address and a port", c.Peer.Listen)
+		errorf("peer.listen %q must be an IP address and a port", c.Peer.Listen)
 	}
-	dialled := func(key, address string) {
+	checkDialAddress := func(key, address string) {
 		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || !isPort(port) || port == "0" {
-			fault("%s %q must be host:port", key, address)
+			errorf("%s %q must be host:port", key, address)
 		}
 	}
 	if c.Peer.Advertise != "" {
-		dialled("peer.advertise", c.Peer.Advertise)
+		checkDialAddress("peer.advertise", c.Peer.Advertise)
 	}
 	for i, seed := range c.Peer.Seeds {
-		dialled(fmt.Sprintf("peer.seeds[%d]", i), seed)
+		checkDialAddress(fmt.Sprintf("peer.seeds[%d]", i), seed)
 	}
 	listeners := []struct{ key, address string }{{"listen", c.Listen}, {"ops_listen", c.OpsListen}, {"peer.listen", c.Peer.Listen}}
 	for i, one := range listeners {
 		for _, other := range listeners[i+1:] {
-			if meet(one.address, other.address) {
-				fault("%s and %s are the same address, %s", one.key, other.key, one.address)
+			if addressesConflict(one.address, other.address) {
+				errorf("%s and %s are the same address, %s", one.key, other.key, one.address)
 			}
 		}
 	}
@@ -404,14 +404,14 @@ func isPort(port string) bool {
 	return err == nil && port != ""
 }
 
-// meet reports whether two listeners would conflict.
-func meet(one, other string) bool {
-	a, b := bound(one), bound(other)
+// addressesConflict reports whether two listeners would conflict.
+func addressesConflict(one, other string) bool {
+	a, b := parseListenAddress(one), parseListenAddress(other)
 	return a.Port() == b.Port() && a.Port() != 0 && (a.Addr() == b.Addr() || a.Addr().IsUnspecified() || b.Addr().IsUnspecified())
 }
 
-// bound returns what a listener binds: all addresses if there is no host. It resolves port names, but not host names.
-func bound(address string) netip.AddrPort {
+// parseListenAddress returns what a listener binds: all addresses if there is no host. It resolves port names, but not host names.
+func parseListenAddress(address string) netip.AddrPort {
 	host, port, _ := net.SplitHostPort(address)
 	number, _ := net.LookupPort("tcp", port)
 	if host == "" {
@@ -421,57 +421,57 @@ func bound(address string) netip.AddrPort {
 	return netip.AddrPortFrom(ip.Unmap(), uint16(number)) //nolint:gosec // a port
 }
 
-func (m *Mail) validate(dev bool, fault func(format string, args ...any)) {
+func (m *Mail) validate(dev bool, errorf func(format string, args ...any)) {
 	if m.SMTP == "" {
 		if !reflect.DeepEqual(*m, Mail{}) {
-			fault("mail has no effect without mail.smtp")
+			errorf("mail has no effect without mail.smtp")
 		}
 		return
 	}
 	if host, port, err := net.SplitHostPort(m.SMTP); err != nil || host == "" || port == "" {
-		fault("mail.smtp %q must be host:port", m.SMTP)
+		errorf("mail.smtp %q must be host:port", m.SMTP)
 	}
 	if !slices.Contains([]string{"starttls", "implicit", "none"}, m.TLS) {
-		fault("mail.tls must be starttls, implicit or none")
+		errorf("mail.tls must be starttls, implicit or none")
 	}
 	if _, err := netmail.ParseAddress(m.From); err != nil {
-		fault("mail.from %q must be an address, like: Domicile <no-reply@example.com>", m.From)
+		errorf("mail.from %q must be an address, like: Domicile <no-reply@example.com>", m.From)
 	}
 	if m.Language != "" && ui.New().LanguageFor(m.Language, "").Code != m.Language {
-		fault("mail.language %q is none that there is", m.Language)
+		errorf("mail.language %q is none that there is", m.Language)
 	}
-	m.OAuth.validate(m, dev, fault)
+	m.OAuth.validate(m, dev, errorf)
 	if (m.Username == "") != (m.PasswordFile == "" && m.OAuth.TokenURL == "") {
-		fault("mail.username and mail.password_file go together, or mail.username and mail.oauth")
+		errorf("mail.username and mail.password_file go together, or mail.username and mail.oauth")
 	}
 	if m.Username != "" && m.TLS == "none" {
-		fault("mail.tls none would send the password in clear")
+		errorf("mail.tls none would send the password in clear")
 	}
 	if len(m.Operators) > maxOperators {
-		fault("mail.operators has more than %d addresses", maxOperators)
+		errorf("mail.operators has more than %d addresses", maxOperators)
 	}
 	for i, operator := range m.Operators {
 		if _, err := mail.ParseAddress(operator); err != nil {
-			fault("mail.operators[%d] %q must be an address alone, like: review@example.com", i, operator)
+			errorf("mail.operators[%d] %q must be an address alone, like: review@example.com", i, operator)
 		}
 	}
 }
 
-func (o *MailOAuth) validate(m *Mail, dev bool, fault func(format string, args ...any)) {
+func (o *MailOAuth) validate(m *Mail, dev bool, errorf func(format string, args ...any)) {
 	if o.TokenURL == "" {
 		if !reflect.DeepEqual(*o, MailOAuth{}) {
-			fault("mail.oauth has no effect without mail.oauth.token_url")
+			errorf("mail.oauth has no effect without mail.oauth.token_url")
 		}
 		return
 	}
 	if u, err := url.Parse(o.TokenURL); err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !dev) {
-		fault("mail.oauth.token_url must be an https URL without user name and password")
+		errorf("mail.oauth.token_url must be an https URL without user name and password")
 	}
 	if o.ClientID == "" || o.ClientSecretFile == "" {
-		fault("mail.oauth.client_id and mail.oauth.client_secret_file are required with mail.oauth.token_url")
+		errorf("mail.oauth.client_id and mail.oauth.client_secret_file are required with mail.oauth.token_url")
 	}
 	if m.PasswordFile != "" {
-		fault("mail.password_file and mail.oauth are two ways: one of them is enough")
+		errorf("mail.password_file and mail.oauth are two ways: one of them is enough")
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-const least = `
+const minimalConfig = `
 region: us
 regions: [{id: us, name: US, url: "https://us.example.com"}]
 data_dir: /var/lib/domicile
@@ -27,7 +27,7 @@ func load(t *testing.T, text string) (Config, error) {
 }
 
 func TestLoad_zeroValuesAreUsable(t *testing.T) {
-	c, err := load(t, least)
+	c, err := load(t, minimalConfig)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func TestLoad_zeroValuesAreUsable(t *testing.T) {
 	}
 }
 
-func TestLoad_theDeployedExampleIsGood(t *testing.T) {
+func TestLoad_acceptsExampleFile(t *testing.T) {
 	c, err := Load(filepath.Join("..", "..", "..", "..", "deploy", "domicile.yaml"))
 	if err != nil {
 		t.Fatal(err)
@@ -50,13 +50,13 @@ func TestLoad_theDeployedExampleIsGood(t *testing.T) {
 	}
 }
 
-func TestLoad_faultsAreNamed(t *testing.T) {
+func TestLoad_reportsInvalidSettings(t *testing.T) {
 	const bucket = `backup: {to: "s3://b", s3: {endpoint: "https://127.0.0.1", `
 	for name, tc := range map[string]struct{ change, want string }{
 		"unknown key":          {"colour: blue\n", "colour"},
 		"wrong type":           {"drain_delay: soon\n", "soon"},
-		"region not listed":    {strings.Replace(least, "region: us", "region: eu", 1), `must list region "eu"`},
-		"url with a path":      {strings.Replace(least, "us.example.com\"", "us.example.com/x\"", 1), "must be http(s)://host"},
+		"region not listed":    {strings.Replace(minimalConfig, "region: us", "region: eu", 1), `must list region "eu"`},
+		"url with a path":      {strings.Replace(minimalConfig, "us.example.com\"", "us.example.com/x\"", 1), "must be http(s)://host"},
 		"listen is a name":     {"listen: localhost:80\n", "IP address"},
 		"dev beyond loopback":  {"dev: true\nlisten: 0.0.0.0:80\n", "loopback only"},
 		"level of another":     {"log: {level: warning}\n", "log.level"},
@@ -64,12 +64,12 @@ func TestLoad_faultsAreNamed(t *testing.T) {
 		"broken document":      {"---\n}\n", "yaml"},
 		"collector by name":    {"traces: {endpoint: \"collector:4318\"}\n", "traces.endpoint"},
 		"one port for two":     {"listen: 0.0.0.0:9080\n", "listen and ops_listen are the same"},
-		"one port, no host":    {strings.Replace(least, "advertise:", `listen: ":8080", advertise:`, 1), "listen and peer.listen are the same"},
-		"two regions, one id":  {strings.Replace(least, "regions: [", `regions: [{id: us, url: "https://eu.example.com"}, `, 1), `regions[1].id "us"`},
-		"seed without port":    {strings.Replace(least, "advertise:", "seeds: [us-2], advertise:", 1), "peer.seeds[0]"},
-		"advertise a name":     {strings.Replace(least, "us-1:7946", "us-1", 1), "peer.advertise"},
-		"port beyond all":      {strings.Replace(least, "us-1:7946", "us-1:79460", 1), "peer.advertise"},
-		"peers without port":   {strings.Replace(least, "advertise:", "listen: 0.0.0.0, advertise:", 1), "peer.listen"},
+		"one port, no host":    {strings.Replace(minimalConfig, "advertise:", `listen: ":8080", advertise:`, 1), "listen and peer.listen are the same"},
+		"two regions, one id":  {strings.Replace(minimalConfig, "regions: [", `regions: [{id: us, url: "https://eu.example.com"}, `, 1), `regions[1].id "us"`},
+		"seed without port":    {strings.Replace(minimalConfig, "advertise:", "seeds: [us-2], advertise:", 1), "peer.seeds[0]"},
+		"advertise a name":     {strings.Replace(minimalConfig, "us-1:7946", "us-1", 1), "peer.advertise"},
+		"port beyond all":      {strings.Replace(minimalConfig, "us-1:7946", "us-1:79460", 1), "peer.advertise"},
+		"peers without port":   {strings.Replace(minimalConfig, "advertise:", "listen: 0.0.0.0, advertise:", 1), "peer.listen"},
 		"half a key pair":      {"tls_key_file: k\n", "go together"},
 		"sample too large":     {"traces: {sample: 2}\n", "between 0 and 1"},
 		"DNS without port":     {"dns: {servers: [192.0.2.53]}\n", "dns.servers[0]"},
@@ -116,7 +116,7 @@ func TestLoad_faultsAreNamed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			text := tc.change
 			if !strings.Contains(text, "keyring_file") && name != "nothing at all" {
-				text = least + text
+				text = minimalConfig + text
 			}
 			_, err := load(t, text)
 			if err == nil || !strings.Contains(err.Error(), tc.want) {
@@ -127,16 +127,16 @@ func TestLoad_faultsAreNamed(t *testing.T) {
 }
 
 // A separator with nothing behind it, or an end mark, is what some tools write.
-func TestLoad_oneDocumentMayEnd(t *testing.T) {
+func TestLoad_acceptsTrailingDocumentMarker(t *testing.T) {
 	for _, end := range []string{"---\n", "...\n", "--- # the end\n"} {
-		if _, err := load(t, "---\n"+least+end); err != nil {
+		if _, err := load(t, "---\n"+minimalConfig+end); err != nil {
 			t.Errorf("with %q at its end: %v", end, err)
 		}
 	}
 }
 
 func TestValues(t *testing.T) {
-	c, err := load(t, least)
+	c, err := load(t, minimalConfig)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,8 +157,8 @@ func TestValues(t *testing.T) {
 }
 
 // Access tokens take the place of the password.
-func TestLoad_mailWithTokens(t *testing.T) {
-	c, err := load(t, least+`mail: {smtp: "m:587", from: a@example.com, username: a@example.com, oauth: {token_url: "https://login.example.com/token", client_id: c, client_secret_file: s}}`)
+func TestLoad_acceptsMailOAuth(t *testing.T) {
+	c, err := load(t, minimalConfig+`mail: {smtp: "m:587", from: a@example.com, username: a@example.com, oauth: {token_url: "https://login.example.com/token", client_id: c, client_secret_file: s}}`)
 	if err != nil || c.Mail.OAuth.ClientID != "c" {
 		t.Errorf("%+v, %v", c.Mail, err)
 	}

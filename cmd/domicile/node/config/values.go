@@ -10,16 +10,16 @@ import (
 // configurations.
 func (c Config) Values() map[string]string {
 	values := make(map[string]string)
-	collect(values, "", reflect.ValueOf(c))
+	collectValues(values, "", reflect.ValueOf(c))
 	return values
 }
 
-func collect(values map[string]string, prefix string, section reflect.Value) {
+func collectValues(values map[string]string, prefix string, section reflect.Value) {
 	for i := range section.NumField() {
 		name, _, _ := strings.Cut(section.Type().Field(i).Tag.Get("yaml"), ",")
 		field := section.Field(i)
 		if field.Kind() == reflect.Struct {
-			collect(values, prefix+name+".", field)
+			collectValues(values, prefix+name+".", field)
 			continue
 		}
 		values[prefix+name] = fmt.Sprint(reflect.Indirect(field))

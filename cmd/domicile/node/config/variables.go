@@ -15,24 +15,24 @@ var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 // its meaning. The file is parsed already, so no value is ever read as YAML.
 func (c *Config) expand() error {
 	var pairs []string
-	var faults []error
+	var errs []error
 	for i, name := range c.Variables {
 		value := os.Getenv(name)
 		if !variableName.MatchString(name) {
-			faults = append(faults, fmt.Errorf("variables[%d] %q must be the name of an environment variable, like NODE", i, name))
+			errs = append(errs, fmt.Errorf("variables[%d] %q must be the name of an environment variable, like NODE", i, name))
 		} else if value == "" {
-			faults = append(faults, fmt.Errorf("variables lists %s, which has no value in the environment", name))
+			errs = append(errs, fmt.Errorf("variables lists %s, which has no value in the environment", name))
 		}
 		pairs = append(pairs, "${"+name+"}", value)
 	}
-	if len(faults) > 0 {
-		return errors.Join(faults...)
+	if len(errs) > 0 {
+		return errors.Join(errs...)
 	}
-	replaceTexts(reflect.ValueOf(c).Elem(), strings.NewReplacer(pairs...))
+	replaceStrings(reflect.ValueOf(c).Elem(), strings.NewReplacer(pairs...))
 	return nil
 }
 
-func replaceTexts(v reflect.Value, r *strings.Replacer) {
+func replaceStrings(v reflect.Value, r *strings.Replacer) {
 	if !v.CanSet() { // the insides of a network
 		return
 	}
@@ -41,11 +41,11 @@ func replaceTexts(v reflect.Value, r *strings.Replacer) {
 		v.SetString(r.Replace(v.String()))
 	case reflect.Slice:
 		for i := range v.Len() {
-			replaceTexts(v.Index(i), r)
+			replaceStrings(v.Index(i), r)
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			replaceTexts(v.Field(i), r)
+			replaceStrings(v.Field(i), r)
 		}
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestVariables_areReplacedInEveryText(t *testing.T) {
+func TestVariables_areReplacedInEveryString(t *testing.T) {
 	t.Setenv("NODE", "us-4")
 	t.Setenv("REGION", "us")
 	c, err := load(t, `
@@ -26,31 +26,31 @@ peer: {advertise: "${NODE}:7946", seeds: ["${REGION}-1:7946"], certificate_file:
 	}
 }
 
-func TestVariables_othersStayAsWritten(t *testing.T) {
+func TestVariables_unlistedAreNotReplaced(t *testing.T) {
 	t.Setenv("NODE", "us-4")
 	t.Setenv("OTHER", "x")
 	const written = "/${OTHER}/$NODE/$$/${"
 	for _, listed := range []string{"", "variables: [NODE]\n"} {
-		if c, err := load(t, least+listed+"operator_token_file: "+written); err != nil || c.OperatorTokenFile != written {
+		if c, err := load(t, minimalConfig+listed+"operator_token_file: "+written); err != nil || c.OperatorTokenFile != written {
 			t.Errorf("with %q: read %q, %v", listed, c.OperatorTokenFile, err)
 		}
 	}
 }
 
-func TestVariables_valuesAreOnlyText(t *testing.T) {
+func TestVariables_valuesAreNotParsed(t *testing.T) {
 	t.Setenv("OTHER", "x")
 	for _, value := range []string{"a\ndev: true", `a" # b`, "[a, b]", "null", "*a", "${OTHER}", "${NODE}"} {
 		t.Setenv("NODE", value)
-		c, err := load(t, least+"variables: [NODE, OTHER]\noperator_token_file: ${NODE}\n")
+		c, err := load(t, minimalConfig+"variables: [NODE, OTHER]\noperator_token_file: ${NODE}\n")
 		if err != nil || c.OperatorTokenFile != value || c.Dev {
 			t.Errorf("%q: read %q, dev %v, %v", value, c.OperatorTokenFile, c.Dev, err)
 		}
 	}
 }
 
-func TestVariables_faultsAreNamed(t *testing.T) {
+func TestVariables_reportsInvalidEntries(t *testing.T) {
 	t.Setenv("NODE", "")
-	_, err := load(t, least+`variables: [NODE, "${NODE}"]`)
+	_, err := load(t, minimalConfig+`variables: [NODE, "${NODE}"]`)
 	for _, want := range []string{"lists NODE, which has no value", `variables[1] "${NODE}" must be the name`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -50,16 +50,16 @@ type Parts struct {
 	Region   directory.Region   // this one
 	Regions  []directory.Region // all regions that people can choose
 
-	Providers    *egress.Client                           // the client for identity providers
-	SignIn       *http.Client                             // the client for sign-ins; nil: Providers
-	Applications *http.Client                             // the client for the operator's applications
-	DNS          *egress.Resolver                         // nil: the system's servers
-	Mail         func(context.Context, mail.Letter) error // nil: the region sends no mails
-	Brand        func() *ui.Brand                         // nil: Domicile
-	Language     *ui.Language                             // of mails that are not requested from a browser; nil: English
-	Phone        phone.Sender                             // nil: the region sends no codes to telephones
-	Try          ledger.Try                               // the console's dry runs; nil: fsm.DryRun
-	Backups      *backup.Store                            // nil: the region keeps none
+	Providers    *egress.Client                            // the client for identity providers
+	SignIn       *http.Client                              // the client for sign-ins; nil: Providers
+	Applications *http.Client                              // the client for the operator's applications
+	DNS          *egress.Resolver                          // nil: the system's servers
+	Mail         func(context.Context, mail.Message) error // nil: the region sends no mails
+	Brand        func() *ui.Brand                          // nil: Domicile
+	Language     *ui.Language                              // of mails that are not requested from a browser; nil: English
+	Phone        phone.Sender                              // nil: the region sends no codes to telephones
+	Try          ledger.Try                                // the console's dry runs; nil: fsm.DryRun
+	Backups      *backup.Store                             // nil: the region keeps none
 
 	OperatorToken  func() [32]byte // its hash; nil: no token is valid
 	TrustedProxies []netip.Prefix
@@ -87,15 +87,15 @@ type Services struct {
 
 // New makes the services.
 func New(p Parts) (*Services, error) {
-	place := state.Identity{Region: p.Identity.Region, Cluster: p.Identity.Cluster}
+	identity := state.Identity{Region: p.Identity.Region, Cluster: p.Identity.Cluster}
 	s := &Services{Recorder: synclog.NewRecorder(p.Ledger, p.Now, p.Registry)}
 	s.SignIn = oidc.New(oidc.Deps{
 		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Region: p.Region, HTTP: cmp.Or(p.SignIn, p.Providers.HTTP()), Now: p.Now,
-		Dev: p.Dev, Identity: place, Logger: p.Logger, Metrics: oidc.NewMetrics(p.Registry),
+		Dev: p.Dev, Identity: identity, Logger: p.Logger, Metrics: oidc.NewMetrics(p.Registry),
 	})
 	var err error
 	s.Local, err = local.New(local.Deps{
-		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: place, Region: p.Region, SessionPrefix: s.SignIn.SessionPrefix(),
+		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: identity, Region: p.Region, SessionPrefix: s.SignIn.SessionPrefix(),
 		Mail: p.Mail, Language: p.Language, Now: p.Now, Logger: p.Logger, Metrics: local.NewMetrics(p.Registry), Dev: p.Dev, Record: s.SignIn.Record,
 	})
 	if err != nil {
@@ -103,10 +103,10 @@ func New(p Parts) (*Services, error) {
 	}
 	engine := scim.New(scim.Deps{
 		Proposer: p.Ledger, Viewer: p.Ledger, Recorder: s.Recorder, Try: fsm.DryRun, Region: p.Region, Regions: p.Regions,
-		NewID: seal.NewID, Now: p.Now, Cursors: p.Keyring.Box("scim-cursor", place.Region, place.Cluster), Metrics: scim.NewMetrics(p.Registry),
+		NewID: seal.NewID, Now: p.Now, Cursors: p.Keyring.Box("scim-cursor", identity.Region, identity.Cluster), Metrics: scim.NewMetrics(p.Registry),
 	})
 	tokens := oauth.New(oauth.Deps{
-		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: place, Region: p.Region, NewID: seal.NewID, Now: p.Now,
+		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: identity, Region: p.Region, NewID: seal.NewID, Now: p.Now,
 		Registry: p.Registry,
 	})
 	if p.Try == nil {
@@ -114,7 +114,7 @@ func New(p Parts) (*Services, error) {
 	}
 	s.Console, err = admin.New(admin.Deps{
 		Proposer: p.Ledger, Viewer: p.Ledger, Operator: p.Operator, Keyring: p.Keyring, Identity: p.Identity, Region: p.Region,
-		Egress: p.Providers, DNS: p.DNS, NewID: seal.NewID, Now: p.Now, Try: p.Try, Refuses: s.SignIn.Refuses, Used: s.Recorder.Used, Webhooks: p.Applications, Dev: p.Dev, Backups: p.Backups,
+		Egress: p.Providers, DNS: p.DNS, NewID: seal.NewID, Now: p.Now, Try: p.Try, RejectsSecrets: s.SignIn.RejectsSecrets, OnKeyUse: s.Recorder.RecordUse, Webhooks: p.Applications, Dev: p.Dev, Backups: p.Backups,
 		Others: slices.Concat(engine.Operations(), tokens.Operations(), s.Local.Operations()), Resources: engine, LocksOut: oidc.LocksOut,
 		Logger: p.Logger,
 	})
@@ -122,13 +122,13 @@ func New(p Parts) (*Services, error) {
 		return nil, fmt.Errorf("start the operator's API: %w", err)
 	}
 	s.Apps = apps.New(apps.Deps{
-		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: place, Region: p.Region, HTTP: p.Applications,
-		Resolve: whoFor(s.SignIn), Use: s.SignIn.Use, NewID: seal.NewID, Now: p.Now, Registry: p.Registry,
+		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: identity, Region: p.Region, HTTP: p.Applications,
+		Resolve: newSessionResolver(s.SignIn), Touch: s.SignIn.Touch, NewID: seal.NewID, Now: p.Now, Registry: p.Registry,
 	})
 	s.HTTP = httpapi.Deps{
 		SCIM: engine, OAuth: tokens, SignIn: s.SignIn, Console: s.Console, Apps: s.Apps, Local: s.Local,
 		Phone: phone.New(phone.Deps{
-			Ledger: ledger.Ledger{Proposer: p.Ledger, Viewer: p.Ledger, Try: p.Try}, Keyring: p.Keyring, Identity: place, Region: p.Region,
+			Ledger: ledger.Ledger{Proposer: p.Ledger, Viewer: p.Ledger, Try: p.Try}, Keyring: p.Keyring, Identity: identity, Region: p.Region,
 			Sender: p.Phone, Now: p.Now, Logger: p.Logger, Registry: p.Registry,
 		}),
 		Limiter: limit.New(p.Now, p.Registry), Region: p.Region, Regions: p.Regions, Brand: p.Brand,
@@ -138,10 +138,10 @@ func New(p Parts) (*Services, error) {
 	return s, nil
 }
 
-// whoFor lets the OpenID provider for applications look up the signed-in person.
-func whoFor(signIn *oidc.Service) func(context.Context, string) (apps.Who, error) {
-	return func(ctx context.Context, cookie string) (apps.Who, error) {
+// newSessionResolver lets the OpenID provider for applications look up the signed-in person.
+func newSessionResolver(signIn *oidc.Service) func(context.Context, string) (apps.Principal, error) {
+	return func(ctx context.Context, cookie string) (apps.Principal, error) {
 		who, err := signIn.Resolve(ctx, cookie)
-		return apps.Who{User: who.User, Organization: who.Organization, Session: who.Session}, err
+		return apps.Principal{User: who.User, Organization: who.Organization, Session: who.Session}, err
 	}
 }

@@ -30,17 +30,17 @@ func Regions() []directory.Region {
 
 // Parts returns the dependencies of one node's services: they reach only loopback, verify domains with this name server, and send no
 // mails. A test overrides the parts that it needs.
-func Parts(t testing.TB, ledger *fsmtest.Ledger, names *dnstest.Server) services.Parts {
+func Parts(t testing.TB, ledger *fsmtest.Ledger, dns *dnstest.Server) services.Parts {
 	t.Helper()
-	resolver, err := egress.NewResolver(egress.DNSConfig{Servers: []string{names.Address}})
+	resolver, err := egress.NewResolver(egress.DNSConfig{Servers: []string{dns.Address}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	regions := Regions()
 	return services.Parts{
-		Ledger: ledger, Operator: admintest.NewCrew("us-1", "us-2", "us-3"), Keyring: seal.GenerateKeyring(), Identity: admintest.Identity,
+		Ledger: ledger, Operator: admintest.NewFakeCluster("us-1", "us-2", "us-3"), Keyring: seal.GenerateKeyring(), Identity: admintest.Identity,
 		Region: regions[0], Regions: regions, DNS: resolver,
-		Providers:     egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, Last: egresstest.Loopback(t)}),
+		Providers:     egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, BeforeConnect: egresstest.LoopbackOnly(t)}),
 		OperatorToken: func() [32]byte { return seal.HashToken(OperatorToken) },
 		Now:           ledger.Now, Logger: slog.New(slog.DiscardHandler), Registry: prometheus.NewRegistry(), Tracing: new(telemetry.Tracing),
 	}
